@@ -72,7 +72,7 @@ func TestSetupOutlastsAnOutage(t *testing.T) {
 
 func TestUsers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		cluster := etcdtest.New(t, etcdtest.TokenTTL(time.Minute))
+		cluster := etcdtest.New(t, etcdtest.AuthTokenTTL(time.Minute))
 		cluster.AddUser("anna", "secret", "a/")
 		anonymous, ctx := cluster.Client(), t.Context()
 		want := func(what string, err, want error) {

@@ -406,6 +406,6 @@ func awaitHang(ctx context.Context, cluster *Cluster, timeout time.Duration, onH
 
 // describeHang says where the test waits after the given limit.
 func describeHang(limit string) string {
-	return "the test has not ended after " + limit + ". It waits at\n    " +
+	return "the test did not end within " + limit + ". It waits at\n    " +
 		strings.Join(stall.Waiting("github.com/castaway-kv/castaway/etcdtest.callTest"), "\n    ")
 }

@@ -150,7 +150,7 @@ func (c *Cluster) hasFailed() bool { return c.t.Failed() || c.lockViolation.Load
 func (c *Cluster) finish(repeatCommand string) {
 	if c.t.Failed() {
 		report := steps.Report{
-			Verdict: "The test has failed; its messages are in the output of go test.",
+			Verdict: "The test failed; its messages are in the output of go test.",
 			Steps:   c.sim.Recorder().Steps(), Command: repeatCommand,
 		}
 		fmt.Fprint(c.t.Output(), publish(c.t, report, scenarioOf(c))) //nolint:errcheck // a log

@@ -41,7 +41,7 @@ func (r *runner) withShareOfTime(share float64) (context.Context, context.Cancel
 	return context.WithCancel(r.t.Context())
 }
 
-const cutOffText = "the timeout of go test has left too little time: raise -timeout"
+const cutOffText = "the timeout of go test left too little time: raise -timeout"
 
 // interpretCutOff is like interpret, for a child that was killed or never started. A failure before that still counts.
 func (x *result) interpretCutOff(exit gotest.Exit[record]) {

@@ -29,7 +29,7 @@ func checkDeterministic(t *testing.T, program func(*testing.T, *etcdtest.Cluster
 		hashes := make([]uint64, *repeats)
 		for i := range hashes {
 			synctest.Test(t, func(t *testing.T) {
-				cluster := etcdtest.New(t, etcdtest.Members(3), etcdtest.Faults(seed))
+				cluster := etcdtest.New(t, etcdtest.Members(3), etcdtest.RandomFaults(seed))
 				program(t, cluster)
 				cluster.Check()
 				hashes[i] = cluster.Hash()

@@ -16,12 +16,14 @@ import (
 )
 
 var (
-	schedulesFlag = flag.Uint("castaway.schedules", 0, "etcdtest: explore at most `n` schedules")
-	scheduleFlag  explore.Schedule
+	maxSchedulesFlag = flag.Uint("castaway.max-schedules", 0,
+		"etcdtest: stop Explore after `n` schedules, or orders of requests and faults (default: set by the test)")
+	scheduleFlag explore.Schedule
 )
 
 func init() {
-	flag.Var(&scheduleFlag, "castaway.schedule", "etcdtest: explore only this `schedule`, from a report")
+	flag.Var(&scheduleFlag, "castaway.schedule",
+		"etcdtest: make Explore repeat only this `schedule`; copy it from the report of a failure")
 }
 
 // Explore calls test once for each schedule: each order in which etcd can serve the requests of its clients and deliver
@@ -30,10 +32,10 @@ func init() {
 // See [the guide].
 //
 // By default, a schedule has at most one fault and one stall of three seconds, and the search ends after 10,000
-// schedules. MaxFaults, MaxStall, MaxSchedules, With and Without change that.
+// schedules. MaxFaults, MaxDelay, MaxSchedules, With and Without change that.
 //
-// A pass says how far the search has come, and warns unless it is complete. The options Seeds, Members, Faults,
-// TokenTTL and Scenario have no effect, and the cluster's methods Do, AddUser, Hash and Scenario fail.
+// A pass says how far the search has come, and warns unless it is complete. The options Seeds, Members, RandomFaults,
+// AuthTokenTTL and Scenario have no effect, and the cluster's methods Do, AddUser, Hash and Scenario fail.
 //
 // A request takes a microsecond, and more time passes only while every client waits. Requests about users, and most
 // about maintenance, end the test without a verdict.
@@ -108,7 +110,7 @@ func (e *explorer) limit() int {
 	if e.plan.Budget > 0 {
 		own = maxSchedulesInBudget
 	}
-	return cmp.Or(int(*schedulesFlag), own) //nolint:gosec // a count
+	return cmp.Or(int(*maxSchedulesFlag), own) //nolint:gosec // a count
 }
 
 // attempts is how often a schedule is tried if its runs differ. On a busy machine, Go sometimes preempts a goroutine,

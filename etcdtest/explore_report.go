@@ -17,15 +17,15 @@ func (e *explorer) conclude() {
 	s, bounds := e.schedules, e.settings.bounds()
 	switch {
 	case s.Diverged > 0:
-		e.t.Errorf("etcdtest: there is no verdict: in %d of %d schedules, the program has not repeated what it did in "+
-			"the same steps before. No other has failed.\n%s",
+		e.t.Errorf("etcdtest: there is no verdict: in %d of %d schedules, the program did not repeat what it did in "+
+			"the same steps before. No other schedule failed.\n%s",
 			s.Diverged, s.Finished, e.findDivergence(s.FirstDiverged))
 	case !s.HasChoices():
 		e.t.Error("etcdtest: nothing was explored: there is one schedule. Allow faults, or run clients concurrently")
 	case !s.IsComplete():
-		advice := " To get further, use fewer requests or a higher -castaway.schedules."
+		advice := " To get further, use fewer requests or a higher -castaway.max-schedules."
 		if bounds.Stall > 0 {
-			advice = " To get further, use fewer requests, MaxStall(0), or a higher -castaway.schedules."
+			advice = " To get further, use fewer requests, MaxDelay(0), or a higher -castaway.max-schedules."
 		}
 		gotest.Announce(e.t, "etcdtest: warning: "+e.formatPass()+advice)
 		e.t.Log(s.FormatCoverage(bounds))
@@ -119,10 +119,10 @@ func (e *explorer) reportSchedule(name string, schedule explore.Schedule, first 
 		x.Reason = e.locateStall(x)
 	}
 
-	departures := english.Count(len(schedule.Departures), "departure")
+	deviations := english.Count(len(schedule.Departures), "deviation")
 	page := steps.Report{
 		Output: x.output + x.Reason, Steps: x.steps.Fold(),
-		Verdict: fmt.Sprintf("The program fails in %s, with %s from the default order:", name, departures),
+		Verdict: fmt.Sprintf("The program fails in %s, with %s from the default order:", name, deviations),
 		Command: e.commandFor(schedule), IsSchedule: true, Faults: note,
 	}
 	switch {

@@ -34,7 +34,7 @@ import (
 type test = func(*testing.T, *etcdtest.Cluster)
 
 // onlyOrders leaves no move but the choice of the next message.
-var onlyOrders = []etcdtest.Option{etcdtest.MaxFaults(0), etcdtest.MaxStall(0), etcdtest.Without(faults.SlowResponse)}
+var onlyOrders = []etcdtest.Option{etcdtest.MaxFaults(0), etcdtest.MaxDelay(0), etcdtest.Without(faults.SlowResponse)}
 
 func concurrently(functions ...func()) {
 	var all sync.WaitGroup
@@ -187,19 +187,19 @@ var schedulesSeen atomic.Int64
 const noVerdict = "here is no verdict"
 
 // fewSchedules cuts short the search for further failures, which takes seconds.
-var fewSchedules = []string{"-castaway.schedules=30"}
+var fewSchedules = []string{"-castaway.max-schedules=30"}
 
 var exploredSubjects = map[string]subject{
 	"lost-update": {
 		test: addTwice(programs.AddBlindly, false), flags: fewSchedules, fails: true, readsStacks: true,
-		want: []string{"with 1 departure", "an update is lost", `1\. c2: get n → no such key \(counter.go:\d+ ← .*explore_test.go:\d+`, `\* +2\. c3: get n`},
+		want: []string{"with 1 deviation", "an update is lost", `1\. c2: get n → no such key \(counter.go:\d+ ← .*explore_test.go:\d+`, `\* +2\. c3: get n`},
 	},
 	"lost-update-in-one-client": {
-		test: addTwice(programs.AddBlindly, true), flags: fewSchedules, fails: true, want: []string{"with 1 departure"},
+		test: addTwice(programs.AddBlindly, true), flags: fewSchedules, fails: true, want: []string{"with 1 deviation"},
 	},
 	"compare-and-swap": {
 		test: addTwice(programs.Add, false),
-		want: []string{`All [\d,]+ schedules with at most 1 fault and 1 stall of 3s passed`, "Not explored: "},
+		want: []string{`All [\d,]+ schedules with at most 1 fault and 1 delay of 3s passed`, "Not explored: "},
 	},
 	"compare-and-swap-in-one-client": {slow: true, test: addTwice(programs.Add, true), want: []string{"All "}},
 	"stm": {want: []string{"All "}, options: onlyOrders, test: func(t *testing.T, cluster *etcdtest.Cluster) {
@@ -210,8 +210,8 @@ var exploredSubjects = map[string]subject{
 		concurrently(sell("a"), sell("b"))
 	}},
 	"limit": {
-		test: addTwice(programs.Add, false), flags: []string{"-castaway.schedules=20", "-castaway.shard=1/2"},
-		want: []string{"warning: 20 schedules of shard 1/2 .* complete only up to 1 departure "},
+		test: addTwice(programs.Add, false), flags: []string{"-castaway.max-schedules=20", "-castaway.shard=1/2"},
+		want: []string{"warning: 20 schedules of shard 1/2 .* complete only up to 1 deviation "},
 	},
 	"budget": {test: addTwice(programs.Add, false), flags: []string{"-castaway.for=1ns"}, want: []string{"warning: 1 schedule "}},
 	"retried-unlock": {
@@ -219,8 +219,8 @@ var exploredSubjects = map[string]subject{
 		want: []string{"two clients hold", `\*.*del lock/\w+ → .*the request is delayed`, `\*.*arrives late: del`},
 	},
 	"guarded-unlock": {
-		test: lockTwice(false), options: []etcdtest.Option{etcdtest.Without(faults.LeaseOutage, faults.SlowResponse, faults.Crash, faults.Partition, faults.Transfer), etcdtest.MaxStall(0), etcdtest.MaxSchedules(2500)},
-		slow: true, want: []string{"complete only up to 3 departures"},
+		test: lockTwice(false), options: []etcdtest.Option{etcdtest.Without(faults.LeaseOutage, faults.SlowResponse, faults.Crash, faults.Partition, faults.Transfer), etcdtest.MaxDelay(0), etcdtest.MaxSchedules(2500)},
+		slow: true, want: []string{"complete only up to 3 deviations"},
 	},
 	"expired-lease": {slow: true, test: lockTwice(false), fails: true, want: []string{`\*.*c1’s lease expires`}},
 	"stale-holder": {
@@ -228,9 +228,9 @@ var exploredSubjects = map[string]subject{
 	},
 	"watch-gap": {
 		test: awaitKey("revision"), flags: fewSchedules, fails: true, readsStacks: true,
-		want: []string{"has not ended after 25h", `c1: watch ready \(explore_test.go:\d+\)`},
+		want: []string{"did not end within 25h", `c1: watch ready \(explore_test.go:\d+\)`},
 	},
-	"compacted-watch": {test: awaitKey("retry"), flags: fewSchedules, fails: true, want: []string{"has been compacted", `\*.* compacts`}},
+	"compacted-watch": {test: awaitKey("retry"), flags: fewSchedules, fails: true, want: []string{"revision (was|has been) compacted", `\*.* compacts`}},
 	"resumed-watch":   {test: awaitKey(""), want: []string{"All ", "compaction", "warning: a watch does not require a leader"}},
 	"lost-read": {fails: true, want: []string{"get k → missed deadline: the request is lost"}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
@@ -255,7 +255,7 @@ var exploredSubjects = map[string]subject{
 	"lost-transaction": {fails: true, want: []string{"the request is lost"}, test: readInTransaction},
 	"compacted-transaction": {
 		options: []etcdtest.Option{etcdtest.Without(faults.LostRequest)}, test: readInTransaction,
-		fails: true, want: []string{"has been compacted"},
+		fails: true, want: []string{"revision (was|has been) compacted"},
 	},
 	"reliable-watch": {want: []string{"All ", "compaction"}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
 		client := cluster.ReliableClient()
@@ -411,7 +411,7 @@ var exploredSubjects = map[string]subject{
 			t.Error(r)
 		}
 	}},
-	"library": {options: []etcdtest.Option{etcdtest.Without(faults.LostRequest), etcdtest.MaxStall(0)}, want: []string{"warning: the program draws random"}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
+	"library": {options: []etcdtest.Option{etcdtest.Without(faults.LostRequest), etcdtest.MaxDelay(0)}, want: []string{"warning: the program draws random"}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
 		client, err := clientv3.New(clientv3.Config{
 			Endpoints: cluster.Endpoints(), Username: "anna", Password: "secret", RejectOldCluster: true,
 			DialTimeout: time.Second, DialOptions: []grpc.DialOption{grpc.WithBlock()}, Logger: zap.NewNop(), //nolint:staticcheck // as many do
@@ -426,7 +426,7 @@ var exploredSubjects = map[string]subject{
 		}
 	}},
 	"global-state": {
-		want: []string{"each schedule needs its own", "All "}, options: []etcdtest.Option{etcdtest.MaxStall(0)},
+		want: []string{"each schedule needs its own", "All "}, options: []etcdtest.Option{etcdtest.MaxDelay(0)},
 		test: putTwice(func(*testing.T, *etcdtest.Cluster) {
 			if schedulesSeen.Add(1) > 1 {
 				panic("it is registered twice")
@@ -514,7 +514,7 @@ var exploredSubjects = map[string]subject{
 		}
 		concurrently(work, work)
 	}},
-	"several-watches": {want: []string{"All ", "resumed watch"}, options: []etcdtest.Option{etcdtest.MaxStall(0)}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
+	"several-watches": {want: []string{"All ", "resumed watch"}, options: []etcdtest.Option{etcdtest.MaxDelay(0)}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
 		client := cluster.Client()
 		watches := []clientv3.WatchChan{client.Watch(t.Context(), "k"), client.Watch(t.Context(), "k"), client.Watch(t.Context(), "k", clientv3.WithPrefix())}
 		set(t, cluster.ReliableClient(), "k", "")

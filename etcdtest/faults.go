@@ -71,7 +71,7 @@ func (c *Cluster) Eventually(limit time.Duration, check func(context.Context) er
 
 		elapsed := time.Since(began)
 		if err == nil && hasIgnoredContext && elapsed > limit {
-			err = fmt.Errorf("the check has succeeded only after %v", elapsed)
+			err = fmt.Errorf("the check succeeded only after %v", elapsed)
 		}
 		if err == nil {
 			return

@@ -112,7 +112,7 @@ func (r *runner) runSeedHere(t *testing.T, seed uint64, progress *atomic.Int64, 
 // hasWatchdog is false if the user has asked for one process, because a breakpoint would look like a stall.
 func hasWatchdog() bool { return *isolateFlag || protocol.Task != nil }
 
-// runOrAbandon waits for run, and returns "". If virtual time stalls, or run calls abandon, it leaves the bubble
+// runOrAbandon waits for run, and returns "". If virtual time is blocked, or run calls abandon, it leaves the bubble
 // behind, and returns why. So the other tests of this process can continue.
 func runOrAbandon(run func(progress *atomic.Int64, abandon func(text string))) string {
 	var progress atomic.Int64

@@ -22,7 +22,7 @@ func applyLinknames() string {
 	// clientv3 has a global channel that is never closed. Because it is created outside the bubble, a watch that waits
 	// for it would stall virtual time. A nil channel blocks in the same way, without that problem.
 	if goruntime.EtcdValCtxCh == nil {
-		return "clientv3 no longer has the variable valCtxCh: if it still has a global channel, watches stall"
+		return "clientv3 no longer has the variable valCtxCh: if it still has a global channel, watches hang"
 	}
 	goruntime.EtcdValCtxCh = nil
 
@@ -31,11 +31,11 @@ func applyLinknames() string {
 	add, canAdd := goruntime.GRPCAddPerTargetOptions.(func(any))
 	join, canJoin := goruntime.GRPCJoinDialOptions.(func(...grpc.DialOption) grpc.DialOption)
 	if !canAdd || !canJoin {
-		return "grpc-go has changed internal.AddGlobalPerTargetDialOptions or internal.JoinDialOptions, " +
+		return "grpc-go changed internal.AddGlobalPerTargetDialOptions or internal.JoinDialOptions, " +
 			"so clients can't reach a simulated cluster"
 	}
 	if !canAdaptDialOptions() {
-		return "grpc-go has changed the fields of dialOptions or funcDialOption"
+		return "grpc-go changed the fields of dialOptions or funcDialOption"
 	}
 
 	add(perTargetOptions(join))

@@ -204,7 +204,7 @@ func TestMistakesAreFound(t *testing.T) {
 					t.Fatal("it is not found")
 				}
 				synctest.Test(t, func(t *testing.T) {
-					err = m.run(trial{t, etcdtest.New(t, etcdtest.Faults(seed), only(m.kind)), true})
+					err = m.run(trial{t, etcdtest.New(t, etcdtest.RandomFaults(seed), only(m.kind)), true})
 				})
 			}
 		})
@@ -232,7 +232,7 @@ func TestSingleEndpoint(t *testing.T) {
 	for _, start := range []time.Duration{0, 50 * time.Second} {
 		for seed := range depth.Seeds(10, 120) {
 			synctest.Test(t, func(t *testing.T) {
-				x := trial{T: t, Cluster: etcdtest.New(t, etcdtest.Faults(seed), only(faults.IsolatedMember))}
+				x := trial{T: t, Cluster: etcdtest.New(t, etcdtest.RandomFaults(seed), only(faults.IsolatedMember))}
 				x.Client().Watch(t.Context(), "other")
 				time.Sleep(start)
 

@@ -97,9 +97,9 @@ func Members(n int) Option {
 	}
 }
 
-// Faults makes New inject a seed's random faults, until WaitForFaults or EndFaults; see package faults. The default
-// cluster size is then three. Run does that for each of its seeds.
-func Faults(seed uint64) Option {
+// RandomFaults makes New inject a seed's random faults, until WaitForFaults or EndFaults; see package faults. The
+// default cluster size is then three. Run does that for each of its seeds.
+func RandomFaults(seed uint64) Option {
 	return func(s *settings) error {
 		s.seed, s.faults = seed, true
 		return nil
@@ -135,13 +135,13 @@ func Timeout(d time.Duration) Option {
 	}
 }
 
-// TokenTTL sets how long a member accepts a token that is not used there, like etcd's --auth-token-ttl. The default is
-// five minutes.
-func TokenTTL(d time.Duration) Option {
+// AuthTokenTTL sets how long a member accepts a token that is not used there, like etcd's --auth-token-ttl. The
+// default is five minutes.
+func AuthTokenTTL(d time.Duration) Option {
 	return func(s *settings) error {
 		s.tokenTTL = d
 		if d <= 0 {
-			return fmt.Errorf("TokenTTL(%v): expected a positive duration", d)
+			return fmt.Errorf("AuthTokenTTL(%v): expected a positive duration", d)
 		}
 		return nil
 	}
@@ -167,19 +167,19 @@ func MaxFaults(n int) Option {
 	}
 }
 
-// MaxStall lets one request or watch event in each schedule of Explore stall for d, while time passes for the
+// MaxDelay lets one request or watch event in each schedule of Explore stall for d, while time passes for the
 // other clients. It can end earlier: when one of them has a request or an event, just before its deadline, and after
 // 0.75 s, 1.5 s, 3 s and so on. Other lengths are not tried. The default is three seconds, and with 0 no time
 // passes, but other messages can still overtake one response.
-func MaxStall(d time.Duration) Option {
+func MaxDelay(d time.Duration) Option {
 	return func(s *settings) error {
 		s.maxStall = d
-		return checkAtLeast("MaxStall", d, 0)
+		return checkAtLeast("MaxDelay", d, 0)
 	}
 }
 
 // MaxSchedules ends the search of Explore after n schedules. The default is 10,000, or 1,000 with -short. The flags
-// -castaway.schedules and -castaway.for take precedence.
+// -castaway.max-schedules and -castaway.for take precedence.
 func MaxSchedules(n int) Option {
 	return func(s *settings) error {
 		s.maxSchedules = n

@@ -62,7 +62,7 @@ func (c *Cluster) Exit() {
 
 	if p.IsRunning() && c.t.Context().Err() == nil {
 		if c.numExits.Add(1) > maxExits {
-			c.t.Fatalf("etcdtest: the program has exited %d times", maxExits)
+			c.t.Fatalf("etcdtest: the program exited %d times", maxExits)
 		}
 		c.addStep("a process exits")
 		p.Crash(c.t.Context(), restartDelay)
@@ -76,7 +76,7 @@ const exitHint = "If the program does that on purpose, run it in cluster.Process
 
 // onReuse ends a test in which a client has outlived its process.
 func (c *Cluster) onReuse() {
-	c.giveUp("a process uses a client of one that has crashed. Does a library keep it in a global variable? " +
+	c.giveUp("a process uses a client of a crashed process. Does a library keep it in a global variable? " +
 		"Give it the client of each incarnation, or test it without Process")
 }
 

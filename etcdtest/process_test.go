@@ -121,7 +121,7 @@ func init() {
 // A crash leaves no goroutine in the test's own bubble, and the saved run shows it.
 func TestProcessInOwnBubble(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		cluster := etcdtest.New(t, etcdtest.Faults(1), only(faults.ProgramCrash))
+		cluster := etcdtest.New(t, etcdtest.RandomFaults(1), only(faults.ProgramCrash))
 		cluster.Process(func(client *clientv3.Client) {
 			session, _ := concurrency.NewSession(client)
 			client.Watch(session.Ctx(), "k")

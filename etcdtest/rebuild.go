@@ -10,7 +10,8 @@ import (
 )
 
 var rebuildFlag = flag.Bool("castaway.rebuild", false,
-	"etcdtest: whether to rebuild the test with mutexes that work in virtual time (default: if a mutex stops time)")
+	"etcdtest: recompile the test so that virtual time can pass while a goroutine "+
+		"waits for a mutex (default: only when needed)")
 
 // searchWithRebuild calls search. If that ends because a mutex stops virtual time, it rebuilds the test binary with
 // durable mutexes, and calls search again. Starting over keeps the results independent of which run has stalled first.

@@ -80,7 +80,7 @@ func (r *runner) reportFailures(c seedtest.Conclusion[*result]) {
 	}
 
 	if n := len(r.stalledSeeds()); n > 0 {
-		r.print(fmt.Sprintf("Not tested: %s, in which virtual time stalls\n", english.Count(n, "seed")))
+		r.print(fmt.Sprintf("Not tested: %s, in which virtual time is blocked\n", english.Count(n, "seed")))
 	}
 	for _, warning := range c.Warnings {
 		r.print(warning + "\n")
@@ -164,7 +164,7 @@ func (r *runner) reportFailure(group []*result, limit time.Duration) *seedtest.S
 	inRealTime := x.task.RealTime > 0
 	if x.ending == hung && inRealTime && len(r.suite.Conclude().Tested) == 0 { // the program may just be slow
 		x.Verdict = seedtest.Undecided
-		x.Reason = "nothing was tested, because no seed has ended in time: " + x.Reason
+		x.Reason = "nothing was tested, because no seed ended in time: " + x.Reason
 	}
 
 	if x.scenario == "" {

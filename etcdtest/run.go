@@ -19,9 +19,9 @@ import (
 
 var (
 	isolateFlag = flag.Bool("castaway.isolate", true,
-		"etcdtest: run each seed in a process of its own; turn it off for a debugger or a profile")
+		"etcdtest: run each seed in its own process; set it to false to use a debugger or a profiler")
 	realTimeFlag = flag.Duration("castaway.realtime", 5*time.Minute,
-		"etcdtest: the total `time` for the seeds of a test that can't run in virtual time")
+		"etcdtest: total `time` per test for seeds that must run in real time, such as those that do real I/O")
 )
 
 // Run calls test with a new cluster for each seed, and then checks the cluster. Each seed is a subtest in virtual time,
@@ -162,7 +162,7 @@ func (r *runner) runIsolated() {
 	if len(stalls) == 0 || r.needsRebuild.Load() || r.suite.Conclude().Verdict.IsFailure() {
 		return
 	}
-	r.t.Logf("etcdtest: virtual time stalls, so %d of the seeds need real time. In seed %d, %s.",
+	r.t.Logf("etcdtest: virtual time is blocked, so %d of the seeds need real time. In seed %d, %s.",
 		len(stalls), stalls[0].Seed, r.locateStall(stalls[0]))
 	r.suite.KeepGoing = false // the seeds that have begun by then still finish
 	r.runInRealTime(stalls)

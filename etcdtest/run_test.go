@@ -164,7 +164,7 @@ var subjects = map[string]subject{
 		},
 		after: func(t *testing.T) {
 			if seedsSeen.Load() == 0 {
-				t.Error("no seed has run")
+				t.Error("no seed ran")
 			}
 		},
 	},
@@ -316,14 +316,14 @@ var subjects = map[string]subject{
 		},
 	},
 	"ends-before-faults": {
-		fails: true, test: putOnce, options: onlyCrashes, want: []string{"nothing was tested: .*no fault has met"},
+		fails: true, test: putOnce, options: onlyCrashes, want: []string{"nothing was tested: .*no fault affected"},
 	},
 	"ends-before-faults-in-process": {
-		test: putOnce, flags: []string{"-castaway.isolate=false"}, fails: true, want: []string{"no fault has met"},
+		test: putOnce, flags: []string{"-castaway.isolate=false"}, fails: true, want: []string{"no fault affected"},
 		options: onlyCrashes,
 	},
 	"ends-faults-early": {
-		fails: true, options: onlyCrashes, want: []string{"no fault has met"}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
+		fails: true, options: onlyCrashes, want: []string{"no fault affected"}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
 			putOnce(t, cluster)
 			cluster.EndFaults()
 			time.Sleep(10 * time.Second)
@@ -422,10 +422,10 @@ var subjects = map[string]subject{
 	},
 	"storm": {
 		options: []etcdtest.Option{etcdtest.Seeds(1), only(faults.Compaction)}, test: readAfterEachEvent,
-		want: []string{"warning: .*c1 has sent `get k` \\d+ times per second. This fault alone causes such a storm: compaction: "},
+		want: []string{"warning: .*c1 sent `get k` \\d+ times per second. This fault alone causes such a storm: compaction: "},
 	},
 	"watch-storm": {
-		options: []etcdtest.Option{etcdtest.Seeds(1), only(faults.Compaction)}, want: []string{"c1 has sent `watch k` "},
+		options: []etcdtest.Option{etcdtest.Seeds(1), only(faults.Compaction)}, want: []string{"c1 sent `watch k` "},
 		test: func(t *testing.T, cluster *etcdtest.Cluster) {
 			ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
 			defer cancel()
@@ -436,7 +436,7 @@ var subjects = map[string]subject{
 	},
 	"storm-of-refused-calls": {
 		slow: true, options: []etcdtest.Option{etcdtest.Seeds(10), only(faults.QuorumLoss)},
-		want: []string{"c1 has sent `Watch \\(etcdserver: no leader\\)` .* such a storm: quorum-loss: "},
+		want: []string{"c1 sent `Watch \\(etcdserver: no leader\\)` .* such a storm: quorum-loss: "},
 		test: func(t *testing.T, cluster *etcdtest.Cluster) {
 			ctx, cancel := context.WithTimeout(clientv3.WithRequireLeader(t.Context()), time.Minute)
 			defer cancel()
@@ -472,7 +472,7 @@ var subjects = map[string]subject{
 		cluster.Eventually(time.Minute, func(context.Context) error { time.Sleep(11 * time.Second); return nil })
 	}},
 	"recovers-too-late": {
-		slow: true, fails: true, want: []string{"1m0s after the end of the faults.*: the check has succeeded only after 1h"},
+		slow: true, fails: true, want: []string{"1m0s after the end of the faults.*: the check succeeded only after 1h"},
 		test: func(t *testing.T, cluster *etcdtest.Cluster) {
 			putOnce(t, cluster)
 			cluster.Eventually(time.Minute, func(context.Context) error { time.Sleep(time.Hour); return nil })
@@ -480,7 +480,7 @@ var subjects = map[string]subject{
 	},
 	"startup-outage-meets-nothing": {
 		options: []etcdtest.Option{etcdtest.Seeds(10), only(faults.StartupOutage)},
-		fails:   true, want: []string{"nothing was tested: .*no fault has met"},
+		fails:   true, want: []string{"nothing was tested: .*no fault affected"},
 		test: func(t *testing.T, cluster *etcdtest.Cluster) {
 			client := cluster.Client()
 			time.Sleep(time.Minute)
@@ -537,7 +537,7 @@ var subjects = map[string]subject{
 		fails: true, options: []etcdtest.Option{etcdtest.With(faults.KeyDeletion)}, want: []string{"nothing was tested: .*key-deletion"},
 		test: func(t *testing.T, cluster *etcdtest.Cluster) { putForAMinute(t, cluster, func() {}) },
 	},
-	"own-backoff": {want: []string{"porcupine has checked too: 1"}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
+	"own-backoff": {want: []string{"porcupine also checked: 1"}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
 		cluster.EndFaults()
 		config := cluster.Config()
 		config.DialOptions = []grpc.DialOption{grpc.WithBackoffMaxDelay(time.Second)} //nolint:staticcheck // as many do
@@ -784,7 +784,7 @@ func TestFaultsReachThePrograms(t *testing.T) {
 	var lost, compacted, unknown atomic.Int64
 	gotest.RunSubtests(t, gotest.NewSuite[*seedtest.Outcome](t, seeds), func(t *testing.T, seed uint64) {
 		synctest.Test(t, func(t *testing.T) {
-			cluster := etcdtest.New(t, etcdtest.Faults(seed))
+			cluster := etcdtest.New(t, etcdtest.RandomFaults(seed))
 			session, err := concurrency.NewSession(cluster.Client())
 			if err != nil {
 				t.Fatal(err)

@@ -234,7 +234,7 @@ func (c *cluster) finish(f *trace.Finding) {
 	c.finished = true
 	// The loop may be a long computation, which would have ended at its real speed.
 	if f != nil && f.Property.IsLiveness() && c.isLate(time.Duration(c.lastPoll.Load())) {
-		c.undecided = fmt.Sprintf("%v. But it has slowed down a loop that does not wait, at %s. "+
+		c.undecided = fmt.Sprintf("%v. But it slowed down a loop that does not wait, at %s. "+
 			"Let that loop sleep or wait, and test again.", f.Last(), c.polling.Lines()[0])
 		return
 	}

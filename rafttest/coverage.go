@@ -15,7 +15,8 @@ import (
 var testedPart = trace.Service
 
 func init() {
-	flag.Var(&testedPart, "castaway.part", "rafttest: test only up to this `part`: elections, log or persistence")
+	flag.Var(&testedPart, "castaway.part",
+		"rafttest: test an unfinished Raft only up to this `part` of the lab: elections, log or persistence")
 }
 
 // noteUnreadable remembers why m, the request or the reply of an RPC between members, could not be read.

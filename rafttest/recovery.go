@@ -318,7 +318,7 @@ func (c *cluster) appendBlocked(events []*trace.Event, n *Node) []*trace.Event {
 func (c *cluster) formatAwaited() (text string, member int) {
 	switch ids := slices.Sorted(maps.Keys(c.recovery.waitingFor)); {
 	case len(ids) == 0:
-		return "the first leader that has sent a request", 0
+		return "the first leader that sent a request", 0
 	case c.electionsOnly:
 		return "a new leader", ids[0]
 	case len(c.clients) > 0:

@@ -99,11 +99,12 @@ func prepareSearch(t *testing.T) {
 	}
 
 	if _, err := goruntime.Goroutines(); err != nil {
-		fmt.Fprintf(os.Stderr, "warning: %v, so it can't explain deadlocks, stalls and panics.\n", err)
+		fmt.Fprintf(os.Stderr, "warning: %v, so it can't explain deadlocks, hangs and panics.\n", err)
 	}
 }
 
-var debugFlag = flag.String("castaway.debug", "", "rafttest: build the test for a debugger, as this `file`")
+var debugFlag = flag.String("castaway.debug", "",
+	"rafttest: write a test binary for a debugger such as dlv to this `file`")
 
 // rebuild returns the test binary with mutexes that work in virtual time. If it can't be built, it returns this binary
 // and the reason.

@@ -38,7 +38,8 @@ const (
 )
 
 // maxShrinkTime limits the shrinking of a failure, and that of all warnings together.
-var maxShrinkTime = flag.Duration("castaway.shrink", time.Minute, "rafttest: remove faults for at most this `time`")
+var maxShrinkTime = flag.Duration("castaway.shrink-for", time.Minute,
+	"rafttest: after a failure, spend at most this `time` on removing the faults that it does not need")
 
 // seedSearch looks for the lowest failing seed, using one worker process per CPU.
 type seedSearch struct {
@@ -173,7 +174,7 @@ func (s *seedSearch) addResults(t workerTask, r workerResults) (next uint64) {
 	// Advance even if the worker has started no run. Its last seed is then next-1.
 	next = max(r.nextSeed, t.From+1)
 	if r.stall != "" && t.Pauses { // a pause under a library's mutex may be the cause, so try again without
-		s.coverage.Unexplored = "they stall the test. " + strings.TrimSuffix(r.stall, ".")
+		s.coverage.Unexplored = "they block virtual time. " + strings.TrimSuffix(r.stall, ".")
 		next--
 	} else if reason := cmp.Or(r.stall, r.undecided); reason != "" { // another seed may still show a violation
 		s.suite.Add(newResult(next-1, seedtest.Undecided, reason))
@@ -387,7 +388,7 @@ func (s *seedSearch) survey() {
 	}
 }
 
-var jsonFlag = flag.String("castaway.json", "", "rafttest: append the result to this `file`, as lines of JSON")
+var jsonFlag = flag.String("castaway.json", "", "rafttest: append each test's result to this `file`, as JSON lines")
 
 // writeJSON appends the test's result to the file that -castaway.json names, if any. failedRun is nil if no seed
 // has failed. untestable says why that is no pass, or is "".

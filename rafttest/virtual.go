@@ -119,7 +119,7 @@ func searchTest(t *testing.T, test func(*testing.T), began time.Time) bool {
 	case isSingleSeed() && locks.IsDebugBuild(): // breakpoints work only in this process
 		runTestWorker(t, test, c.Cause.task, func(r testRecord) { fmt.Print(r.Stall) })
 	case c.Verdict == seedtest.Untested:
-		t.Skip("The test has skipped itself with each seed, or -run matches none of its subtests.")
+		t.Skip("The test skipped itself with each seed, or -run matches none of its subtests.")
 	case c.Verdict == seedtest.Passed:
 		s.reportPass(c)
 	default:
@@ -184,26 +184,26 @@ func (s *testSearch) interpret(task testTask, exit gotest.Exit[testRecord], err 
 	switch {
 	case errors.Is(err, context.DeadlineExceeded):
 		r.isCutOff = true
-		r.Raise(seedtest.Undecided, "It has not ended before the timeout of go test. "+timeoutAdvice)
+		r.Raise(seedtest.Undecided, "It did not end before the timeout of go test. "+timeoutAdvice)
 	case err != nil:
 		r.Raise(seedtest.Undecided, "A worker process can't be run: "+err.Error()+".")
 	case r.CallsRun, r.Stall != "":
 		r.Raise(seedtest.Undecided, r.Stall)
 	case !r.Began:
-		r.Raise(seedtest.Undecided, fmt.Sprintf("Its process has ended before the test began (%v). "+
+		r.Raise(seedtest.Undecided, fmt.Sprintf("Its process exited before the test began (%v). "+
 			"Each seed runs init and TestMain again.", exit.State))
 	case exit.State.ExitCode() < 0 && !hasPanicked && (r.End == nil || !r.End.Failed):
 		r.Raise(seedtest.Undecided, fmt.Sprintf("Its process was ended (%v), perhaps for lack of memory.", exit.State))
 	case r.End != nil && !r.End.Failed && exit.State.Success():
 		r.Verdict = seedtest.Passed
 		if r.End.Skipped {
-			r.Raise(seedtest.Untested, "the test has skipped itself")
+			r.Raise(seedtest.Untested, "the test skipped itself")
 		}
 		if strings.Contains(exit.Output, "testing: warning: no tests to run") {
 			r.Raise(seedtest.Untested, "-run matches none of its subtests")
 		}
 		if task.NoTurns {
-			r.Warning = "goroutine schedules were not explored, because they stall the test at the mutex of a library."
+			r.Warning = "goroutine schedules were not explored, because they block virtual time at a library's mutex."
 		}
 		if !isSingleSeed() {
 			r.output = "" // the suite keeps every result
@@ -211,7 +211,7 @@ func (s *testSearch) interpret(task testTask, exit gotest.Exit[testRecord], err 
 	case crash.CrossesBubble():
 		r.Raise(seedtest.Undecided, "It does something that virtual time does not support.")
 	case r.End != nil && r.End.Slowed:
-		r.Raise(seedtest.Undecided, "It has not ended in time, but one of its loops was slowed down.")
+		r.Raise(seedtest.Undecided, "It did not end in time, but one of its loops was slowed down.")
 	case s.rebuildFailure != "":
 		r.Raise(seedtest.Undecided,
 			"It fails, but its timers are more exact than real ones, because "+s.rebuildFailure+".")

@@ -54,7 +54,7 @@ func (s *testSearch) reportFailure(r *testResult, passed int) {
 		case repetitions:
 			label = "To repeat it"
 		case runs:
-			f.Notes = []string{"The timeout of go test has left no time for more runs."}
+			f.Notes = []string{"The timeout of go test left no time for more runs."}
 		default:
 			f.Notes = []string{"The command may pass. In general, the seed does not control select, the order of " +
 				"maps, math/rand/v2, the mutexes of libraries, or a build with -race."}
@@ -66,7 +66,7 @@ func (s *testSearch) reportFailure(r *testResult, passed int) {
 	f.Causes, f.Output, f.Events = r.causes(), selectOutput(r.output), r.Events
 	f.Notes = append(f.Notes, trace.FormatPolling(r.Polling)...)
 	if r.Polling != nil {
-		f.Notes = append(f.Notes, "If the test has failed because something took too long, that may be the reason.")
+		f.Notes = append(f.Notes, "If the test failed because something took too long, that may be the reason.")
 	}
 
 	command := s.formatCommand(r.Seed)
@@ -130,7 +130,7 @@ func (r *testResult) formatHeadline() string {
 	case r.End == nil:
 		return fmt.Sprintf("The test crashes with seed %d", r.Seed)
 	case r.End.TimedOut:
-		return fmt.Sprintf("With seed %d, the test has not ended after %v of virtual time",
+		return fmt.Sprintf("With seed %d, the test did not end within %v of virtual time",
 			r.Seed, r.End.Length.Round(time.Second))
 	default:
 		return fmt.Sprintf("The test fails with seed %d, after %s of virtual time",

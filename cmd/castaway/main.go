@@ -29,21 +29,24 @@ func main() {
 func newRootCommand() *cobra.Command {
 	firstStep := "castaway play."
 	if !play.HasPlayground() {
-		firstStep = "castaway cluster. This binary was built without the playground."
+		firstStep = "castaway cluster.\nThis binary was built without the playground."
 	}
 	root := &cobra.Command{
 		Use:   "castaway",
 		Short: "A laboratory for replicated key-value stores with etcd's semantics",
-		Long: `Castaway simulates clusters of a replicated key-value store, injects faults, and
-checks whether the clients' history is linearizable. To see a cluster at
-work, begin with ` + firstStep + `
+		Long: `Castaway is a key-value store with etcd's API, and a simulator for clusters of it.
+Use it to learn how Raft works, to test how a program copes with etcd's failures,
+or to replace a single etcd server.
+
+Paths such as docs/ and examples/ in this help refer to Castaway's repository.
+
+To see a cluster at work, begin with ` + firstStep + `
 
 Exit status, unless the command says otherwise:
   0    success
-  1    an expectation or verdict does not hold, or the command can't do its work,
-       for example because a port is in use
+  1    a check failed, or the command could not do its work (a port in use, say)
   2    invalid input
-  3    a check ended undecided
+  3    a check reached its limit without a verdict
   4    Castaway has a bug
   130  an interrupt (Ctrl-C) ended the command
   143  SIGTERM ended the command`,

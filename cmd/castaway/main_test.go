@@ -199,7 +199,7 @@ func TestShrinkInterrupted(t *testing.T) {
 	cli.SetGracefulShutdown(false)
 	name := filepath.Join(t.TempDir(), "shrunk.scenario")
 	var out bytes.Buffer
-	args := []string{"fuzz", "shrink", "../../examples/bugs/commit-old-term.scenario", "--out", name}
+	args := []string{"fuzz", "shrink", "../../examples/bugs/commit-old-term.scenario", "--save", name}
 	if status := cli.Execute(ctx, newRootCommand(), args, nil, &out, t.Output()); status != cli.StatusOK {
 		t.Fatalf("exit status %d", status)
 	}

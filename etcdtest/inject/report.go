@@ -115,7 +115,7 @@ func FormatPass[R resultPointer](passed []R) string {
 	text := fmt.Sprintf("%s passed, with %s and %s.",
 		english.Count(len(passed), "seed"), english.Count(requests, "request"), english.Count(faults, "fault"))
 	if crossChecked > 0 {
-		text += fmt.Sprint("\nSeeds whose history porcupine has checked too: ", crossChecked)
+		text += fmt.Sprint("\nSeeds whose history porcupine also checked: ", crossChecked)
 	}
 	if denied > 0 {
 		text += fmt.Sprint("\nRequests that were denied for their token or their permissions: ", denied)

@@ -178,7 +178,7 @@ func (s *Session) Result() Result {
 	r.EndedBeforeFaults = s.NeedsFaults.Load() && !r.HasFaults
 	for _, id := range s.config.Only {
 		if !slices.Contains(r.Selection(), id) {
-			r.Miss(id, "the run has had no fault with the number "+id)
+			r.Miss(id, "the run had no fault with the number "+id)
 		}
 	}
 
@@ -209,7 +209,7 @@ func (s *Session) noteRequestedKinds(r *Result) {
 		if slices.ContainsFunc(r.Faults, func(f seedtest.Fault) bool { return f.Kind == string(kind) }) {
 			r.Happened = append(r.Happened, string(kind))
 		} else if s.config.Kinds.Has(kind) && s.config.Only == nil {
-			r.Miss(string(kind), fmt.Sprintf("no fault of the kind %s has happened", kind))
+			r.Miss(string(kind), fmt.Sprintf("no fault of the kind %s happened", kind))
 		}
 	}
 }

@@ -18,7 +18,7 @@ var (
 	// ErrUndecided means that the check could not be completed. That is not a pass.
 	ErrUndecided = errors.New("the check is undecided")
 	// ErrNoRequests means that no real client has sent a request or opened a watch. Those of faults don't count.
-	ErrNoRequests = errors.New("no client has sent a request, other than a health check")
+	ErrNoRequests = errors.New("no client sent a request, other than a health check")
 )
 
 // Checked says what Cluster.Check has examined. Raft's safety properties are checked as well, after every step.
@@ -36,7 +36,7 @@ func (c Checked) String() string {
 		text += fmt.Sprintf(", watches: %d, events: %d", c.Watches, c.Events)
 	}
 	if c.Excuse != "" {
-		text += "; then a violation, which is excused: " + c.Excuse
+		text += "; then a violation outside the fault model: " + c.Excuse
 	}
 	return text
 }

@@ -31,7 +31,7 @@ func requestTimeout(c *raftsim.Config) unit.Time {
 }
 
 // errConnectionLost is returned for a request whose member stops before it responds.
-var errConnectionLost = status.Error(codes.Unavailable, "connection error: the member has stopped")
+var errConnectionLost = status.Error(codes.Unavailable, "connection error: the member stopped")
 
 // connectionError returns what a client sees when the simulator breaks its connection.
 func connectionError(cause trace.Cause) error {

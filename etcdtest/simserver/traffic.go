@@ -113,7 +113,7 @@ func (c *Cluster) noteRefusal(ctx context.Context, client string, call api.Call,
 func (a *activity) noteStorm(client, request string, r *repetition) {
 	command, _, _ := strings.Cut(request, " ")
 	a.storms[command] = cmp.Or(a.storms[command],
-		fmt.Sprintf("%s has sent `%s` %d times per second", client, steps.Clip(request), r.count))
+		fmt.Sprintf("%s sent `%s` %d times per second", client, steps.Clip(request), r.count))
 }
 
 // Storms describes the first storm of each command, such as "get" or "watch".

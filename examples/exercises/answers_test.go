@@ -187,7 +187,7 @@ func verdicts(t *testing.T, name string, i int, flags ...string) (inBrowser, inG
 		t.Fatal(err)
 	}
 
-	flags = append(flags, "-answers", "-test.v", "-castaway.schedules=1000000")
+	flags = append(flags, "-answers", "-test.v", "-castaway.max-schedules=1000000")
 	child := gotest.Reexec(fmt.Sprint("TestAnswer/", name, "-", i), 10*time.Minute, flags...)
 	child.Env = append(child.Env, "TMPDIR="+t.TempDir())
 	out, _ := child.CombinedOutput()

@@ -31,7 +31,7 @@ func explore(t *testing.T, test func(*testing.T, *etcdtest.Cluster), maxFaults i
 	// As in the playground, one error stands for all after which a request may have taken effect.
 	skip = append(skip, faults.Crash, faults.Partition, faults.Transfer)
 
-	options := []etcdtest.Option{etcdtest.MaxFaults(maxFaults), etcdtest.MaxStall(0), etcdtest.Without(skip...)}
+	options := []etcdtest.Option{etcdtest.MaxFaults(maxFaults), etcdtest.MaxDelay(0), etcdtest.Without(skip...)}
 	etcdtest.Explore(t, test, append(options, extraOptions...)...)
 }
 

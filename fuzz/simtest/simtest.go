@@ -141,7 +141,7 @@ type runner struct {
 // testSeed runs checkSeed. It reports if seed can't be run, or if the user's code ends the goroutine.
 func (r *runner) testSeed(t *testing.T, seed uint64) {
 	if seed >= r.suite.End() {
-		t.Skip("another seed has ended the test")
+		t.Skip("another seed ended the test")
 	}
 	p := &probe{calls: map[string]int{}}
 	defer r.addCalls(p)
@@ -265,7 +265,7 @@ func (r *runner) assess(seed uint64, o *fuzz.Outcome) *seedtest.Outcome {
 	case o.Excuse != "":
 		result.Raise(seedtest.Untested, "no check applies after a fault beyond the model: "+o.Excuse)
 	case o.Operations == 0 && len(r.checks) == 0:
-		result.Raise(seedtest.Untested, "no client has sent a request")
+		result.Raise(seedtest.Untested, "no client sent a request")
 	}
 	return result
 }
@@ -321,7 +321,7 @@ func (r *runner) reportPass(t *testing.T, seeds string) {
 	t.Logf("simtest: %s passed. %s", seeds, calls)
 
 	if !r.hasQueries.Load() {
-		gotest.Announce(t, warning+"Query, because no client has sent a kv.CommandRequest with Query: true.")
+		gotest.Announce(t, warning+"Query, because no client sent a kv.CommandRequest with Query: true.")
 	}
 	if gap := r.clockGap.Load(); gap != nil {
 		gotest.Announce(t, warning+"dependence on the clock, because the child process that varies it "+*gap+".")

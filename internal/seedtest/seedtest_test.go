@@ -66,16 +66,16 @@ func TestConclude(t *testing.T) {
 		verdict Verdict
 		text    string
 	}{
-		{"", Untested, "no seed has run"},
+		{"", Untested, "no seed ran"},
 		{"passed passed", Passed, "2 tested []"},
 		{"warned warned", Passed, "warning: 2 seeds. In seed 0, it is weak"},
-		{"short short", Untested, "nothing was tested: in seed 0, no fault has met a request or a watch"},
+		{"short short", Untested, "nothing was tested: in seed 0, no fault affected a request or a watch"},
 		{"short idle", Untested, "nothing was tested"},
 		{"short passed short", Passed, "1 tested [Not tested: 2 seeds. In seed 0"},
 		{"a a", Untested, "no b"},
 		{"a idle", Untested, "no b"},
 		{"a b", Passed, "2 tested []"},
-		{"passed zero", Undecided, "in seed 1, the run has not finished"},
+		{"passed zero", Undecided, "in seed 1, the run did not finish"},
 		{"passed undecided", Undecided, "too long"},
 		{"undecided failed passed", Failed, ""},
 		{"failed bug", Bug, ""},

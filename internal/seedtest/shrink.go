@@ -152,7 +152,7 @@ func (s *Shrunk[R]) String() string {
 	case len(faults) == total:
 		text = "The faults:\n"
 	case s.Repeats < 2:
-		text = fmt.Sprintf("Of %d faults, it has failed once with only these:\n", total)
+		text = fmt.Sprintf("Of %d faults, it failed once with only these:\n", total)
 	default:
 		text = fmt.Sprintf("Of %d faults, these suffice:\n", total)
 	}

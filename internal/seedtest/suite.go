@@ -145,7 +145,7 @@ func (s *Suite[R]) Assess(r R) (v Verdict, reason string) {
 		}
 	}
 	if o.EndedBeforeFaults {
-		return Untested, "no fault has met a request or a watch of the program; " +
+		return Untested, "no fault affected a request or a watch of the program; " +
 			"keep it sending requests for 10 s or more, or turn the random faults off"
 	}
 	return Passed, ""
@@ -168,12 +168,12 @@ type Conclusion[R Result] struct {
 // as untested. Otherwise it gets the greatest verdict of its seeds. It must not be called during Run.
 func (s *Suite[R]) Conclude() (c Conclusion[R]) {
 	var warnings warningList
-	reason := "no seed has run"
+	reason := "no seed ran"
 	for _, r := range s.Results() {
 		o := r.outcome()
 		verdict, why := s.Assess(r)
 		if verdict == NotRun {
-			verdict, why = Undecided, "the run has not finished"
+			verdict, why = Undecided, "the run did not finish"
 		}
 		if verdict > c.Verdict {
 			c.Verdict, c.Cause = verdict, r

@@ -84,7 +84,7 @@ func (g *grader) runTest(ctx context.Context, program, dir string) (outcome, err
 	}
 	result, page := filepath.Join(dir, "result.json"), filepath.Join(dir, "page.html")
 	cmd := limitedCommand(ctx, program, "-test.failfast", "-castaway.part="+g.part.String(),
-		"-castaway.json="+result, "-castaway.report="+page, fmt.Sprintf("-castaway.seeds=%d", g.runs))
+		"-castaway.json="+result, "-castaway.report="+page, fmt.Sprintf("-castaway.seeds=%d", g.seeds))
 	cmd.Dir = temp
 	// Every submission gets one CPU, for fairness. The rest of the environment is withheld: it may contain secrets.
 	cmd.Env = []string{
@@ -167,7 +167,7 @@ func failureRow(r trace.Result) row {
 	x := findingRow(r.Failure.Finding, r.Runs)
 	x.FailedRuns, x.Exercised = r.FailedRuns, strings.Join(r.Coverage.Exercised(), ", ")
 	if r.Failure.Finding.Property == trace.NoPanic {
-		x.Remark = "What a run has exercised before a panic is not counted."
+		x.Remark = "What a run exercised before a panic is not counted."
 	}
 	x.Seed = strconv.FormatUint(r.Failure.Seed, 10)
 	if first := cmp.Or(r.Failure.Deviations...); first != nil {
@@ -201,5 +201,5 @@ func firstError(output string) string {
 			return line
 		}
 	}
-	return "go test has failed without a message."
+	return "go test failed without a message."
 }

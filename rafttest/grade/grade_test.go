@@ -61,7 +61,7 @@ func writeSubmission(t *testing.T, dir string, changes ...string) {
 func grade(t *testing.T, out string, args ...string) map[string]row {
 	t.Helper()
 	var printed bytes.Buffer
-	if err := run(t.Context(), append([]string{"-out", out, "-runs", "5"}, args...), &printed); err != nil {
+	if err := run(t.Context(), append([]string{"-out", out, "-seeds", "5"}, args...), &printed); err != nil {
 		t.Fatal(err)
 	}
 	t.Logf("%s", printed.Bytes())
@@ -191,8 +191,8 @@ func TestGrade(t *testing.T) {
 	}
 
 	// A pass with fewer runs must not count for more.
-	err = run(t.Context(), append([]string{"-out", out, "-runs", "9999"}, submissions...), io.Discard)
-	if err == nil || !strings.Contains(err.Error(), "are for -part snapshots -runs ") {
+	err = run(t.Context(), append([]string{"-out", out, "-seeds", "9999"}, submissions...), io.Discard)
+	if err == nil || !strings.Contains(err.Error(), "are for -part snapshots -seeds ") {
 		t.Errorf("with other flags: %v", err)
 	}
 }
@@ -206,7 +206,7 @@ func TestParts(t *testing.T) {
 	writeSubmission(t, dir+"/panics", snapshot, snapshot+`panic("to do")`, "rafts.None", "rafts.ApplyUnderLock")
 	writeSubmission(t, dir+"/download", `"slices"`, `"slices"; _ "example.com/missing"`)
 	for _, c := range []struct{ id, part, result, remark string }{
-		{"stub", "snapshots", resultIncomplete, "Not checked: snapshots, because no member has saved one with a method Snapshot(int, []byte)."},
+		{"stub", "snapshots", resultIncomplete, "Not checked: snapshots, because no member saved one with a method Snapshot(int, []byte)."},
 		{"panics", "persistence", resultPassed, ""},
 		{"download", "log", resultUntestable, ""},
 	} {
@@ -226,7 +226,7 @@ func TestUnfinishedOrRareBug(t *testing.T) {
 		"func (rf *Raft) Start(any) (int, int, bool) { return -1, -1, true }\nfunc (rf *Raft) unused(")
 	writeSubmission(t, dir+"/complete", "rafts.None", "rafts.VoteNotSaved")
 
-	rows := grade(t, t.TempDir(), "-runs", "100", dir+"/elects", dir+"/complete")
+	rows := grade(t, t.TempDir(), "-seeds", "100", dir+"/elects", dir+"/complete")
 	for id, want := range map[string]string{
 		"elects": "elections", "complete": "elections, log, persistence, snapshots",
 	} {
@@ -269,7 +269,7 @@ func TestInterrupt(t *testing.T) {
 	writeSubmission(t, dir+"/grace", "func Make(", "func Build(")
 	writeSubmission(t, dir+"/heidi", "type role int", endlessInit)
 	ctx, cancel := context.WithCancel(t.Context())
-	err := run(ctx, []string{"-out", out, "-parallel", "1", dir + "/grace", dir + "/heidi"}, canceler{cancel})
+	err := run(ctx, []string{"-out", out, "-jobs", "1", dir + "/grace", dir + "/heidi"}, canceler{cancel})
 	if !errors.Is(err, context.Canceled) {
 		t.Errorf("run returned %v", err)
 	}

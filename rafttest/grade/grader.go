@@ -42,7 +42,7 @@ func newGrader(o options, stdout io.Writer) (*grader, error) {
 
 	// Rows that were graded with different flags must not be mixed.
 	name := filepath.Join(o.out, "flags.txt")
-	flags := fmt.Appendf(nil, "-part %v -runs %d", &o.part, o.runs)
+	flags := fmt.Appendf(nil, "-part %v -seeds %d", &o.part, o.seeds)
 	if old, err := os.ReadFile(name); err == nil && len(t.rows) > 0 && !slices.Equal(old, flags) {
 		return nil, fmt.Errorf("the results in %s are for %s: repeat these flags, or choose another -out", o.out, old)
 	}
@@ -59,7 +59,7 @@ func (g *grader) gradeAll(ctx context.Context, submissions []submission) error {
 	}
 
 	workers, running := errgroup.WithContext(ctx)
-	workers.SetLimit(g.parallel)
+	workers.SetLimit(g.jobs)
 	for _, s := range todo {
 		if running.Err() == nil {
 			workers.Go(func() error { return g.gradeOne(running, s, len(todo)) })

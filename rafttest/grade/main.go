@@ -44,7 +44,7 @@ func main() {
 type options struct {
 	test, pkg, out string
 	part           trace.Part
-	runs, parallel int
+	seeds, jobs    int
 	timeout        time.Duration
 }
 
@@ -58,20 +58,22 @@ func run(ctx context.Context, args []string, stdout io.Writer) error {
 		"the `directory` of the tested package in each submission (default: the one with the labs' function Make)")
 	flags.Var(&o.part, "part", "the last required `part` of the lab: elections, log, persistence, snapshots or service")
 	flags.StringVar(&o.out, "out", "grades", "the `directory` for the results")
-	flags.IntVar(&o.runs, "runs", 500, "test each submission with this `number` of seeds")
-	flags.IntVar(&o.parallel, "parallel", runtime.NumCPU(), "test this `number` of submissions at the same time")
+	flags.IntVar(&o.seeds, "seeds", 500, "test each submission with this `number` of seeds")
+	flags.IntVar(&o.jobs, "jobs", runtime.NumCPU(), "test this `number` of submissions at the same time")
 	flags.DurationVar(&o.timeout, "timeout", 10*time.Minute, "give up on a submission after this `time`")
 	flags.Usage = func() {
 		_, _ = fmt.Fprint(flags.Output(),
 			"Usage: grade [flags] SUBMISSION…\n\n",
-			"Each submission is a directory, a .zip or a .tar.gz.\n\n")
+			"Test each student's Raft under faults. Write a table of results, and a report for each failure.\n",
+			"Each submission is a directory, a .zip or a .tar.gz. For example:\n\n",
+			"  grade -part log -seeds 100 submissions/*\n\n")
 		flags.PrintDefaults()
 	}
 
 	if err := flags.Parse(args); err != nil {
 		return flag.ErrHelp // Parse has printed the error
 	}
-	if flags.NArg() == 0 || o.runs < 1 || o.parallel < 1 || o.timeout <= 0 {
+	if flags.NArg() == 0 || o.seeds < 1 || o.jobs < 1 || o.timeout <= 0 {
 		flags.Usage()
 		return flag.ErrHelp
 	}

@@ -43,5 +43,5 @@ func TestExplore(t *testing.T) {
 		if locks.Load() == 0 {
 			t.Error("no client got the lock")
 		}
-	}, etcdtest.Without(faults.LeaseOutage), etcdtest.MaxStall(0), etcdtest.MaxSchedules(500))
+	}, etcdtest.Without(faults.LeaseOutage), etcdtest.MaxDelay(0), etcdtest.MaxSchedules(500))
 }

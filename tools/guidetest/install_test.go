@@ -41,7 +41,7 @@ var guides = []guide{
 	etcdClientsGuide,
 	{
 		page: "teach/your-raft.md", file: "castaway_test.go", hasRaft: true,
-		command: "go test -v -run Castaway .", want: "holds that mutex, which it has locked here",
+		command: "go test -v -run Castaway .", want: "holds that mutex, which it locked here",
 	},
 	{page: "test/state-machines.md", file: "votes_test.go", command: "go test", want: "PASS\nok"},
 	{page: "install.md", file: "main.go", command: "go run .", want: "linearizable (1 operation"},

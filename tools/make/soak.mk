@@ -11,7 +11,7 @@ SOAK_TEST = COMPLETE=1 go test -count=1 -timeout 3h
 runs = $(or $(RUNS),$(1))
 
 soak-fuzz: ## The fuzzer, for ten minutes (ARGS: other flags of castaway fuzz).
-	go run ./cmd/castaway fuzz --seed $(SEED) $(or $(ARGS),--for 10m)
+	go run ./cmd/castaway fuzz --first-seed $(SEED) $(or $(ARGS),--for 10m)
 
 soak-vulncheck: ## govulncheck, which reports the known vulnerabilities that our code reaches (ARGS: its flags).
 	go run golang.org/x/vuln/cmd/govulncheck@latest $(ARGS) ./...
@@ -32,7 +32,7 @@ soak-mutants: ## The fuzzer and the tests against 100 mutants (ARGS: flags and p
 soak-go: ## The simulator, etcdtest and rafttest with thousands of seeds, the fuzz targets, and the race detector.
 	$(SOAK_TEST) ./raftsim -run '^TestStressSeeds$$' $(SEEDS)=$(call runs,20000)
 	tools/scripts/same-hash $(call runs,1000) $(SEED)
-	$(SOAK_TEST) ./etcdtest/internal/programs -skip Guide -explore -castaway.schedules=$(call runs,1000)
+	$(SOAK_TEST) ./etcdtest/internal/programs -skip Guide -explore -castaway.max-schedules=$(call runs,1000)
 	$(SOAK_TEST) ./etcdtest/internal/programs $(SEEDS)=$(call runs,1000)
 	$(SOAK_TEST) ./etcdtest -run TestRightVersionsPass $(SEEDS)=$(call runs,1000)
 	$(SOAK_TEST) ./etcdtest -run '^Test(Counter|Lock|Watch|Replay)$$' $(SEEDS)=10 -repeats $(call runs,200)

@@ -62,7 +62,7 @@ test-command: ## The installed command: its licence notices, and 10,000 fuzz run
 	$(Q)node tools/scripts/notices.mjs "$$(go env GOOS)/$$(go env GOARCH)" >bin/installed/notices
 	$(Q)go version -m bin/installed/castaway | awk 'NR == FNR { listed[$$0]; next } \
 		$$1 == "dep" && !($$2 " " $$3 in listed) { print "no licence notice for " $$2; exit 1 }' bin/installed/notices -
-	$(Q)bin/installed/castaway fuzz --seeds 10000 --seed 1 --jobs 2 --quiet
+	$(Q)bin/installed/castaway fuzz --seeds 10000 --first-seed 1 --jobs 2 --quiet
 
 test-compat: bin/tools/testreport test-clients ## The store, the server and the Raft core, compared with etcd's.
 	$(Q)cd tools/compat && RAPID_CHECKS=300 $(GO_TEST) $(SHORT) $(or $(ARGS),./...)

@@ -27,7 +27,7 @@ func (b Bounds) outcomes() []*outcome.Outcome {
 	return slices.DeleteFunc(slices.Clone(outcome.Table), isOff)
 }
 
-// String returns a phrase such as "with at most 1 fault and 1 stall of 3s".
+// String returns a phrase such as "with at most 1 fault and 1 delay of 3s".
 func (b Bounds) String() string {
 	text := "with no fault"
 	if b.Faults > 0 {
@@ -36,11 +36,11 @@ func (b Bounds) String() string {
 
 	switch isSlow := b.Kinds.Has(outcome.SlowResponse.Kind); {
 	case b.Stall > 0 && (isSlow || b.Kinds.Has(outcome.Stall.Kind)):
-		return fmt.Sprint(text, " and 1 stall of ", b.Stall)
+		return fmt.Sprint(text, " and 1 delay of ", b.Stall)
 	case isSlow:
 		return text + " and 1 overtaken response"
 	}
-	return text + " and no stall"
+	return text + " and no delay"
 }
 
 // formatUnexplored lists the outcomes that Run can give, but no schedule within b.
@@ -71,8 +71,8 @@ const (
 )
 
 var caveatTexts = []string{
-	"the program draws random numbers, and all schedules have had the same ones. Run varies them",
-	"a request has a deadline of more than a minute, which no schedule has let it miss",
+	"the program draws random numbers, and all schedules had the same ones. Run varies them",
+	"a request has a deadline of more than a minute, which no schedule let it miss",
 	"a watch does not require a leader, so it would fall silent at an isolated member. Only Run tests that. " +
 		"Use clientv3.WithRequireLeader, or accept it with Without(faults.IsolatedMember)",
 	"the program depends on the order of goroutines, a map or a select. Only its usual order was explored",
@@ -88,7 +88,7 @@ func (c Caveats) Warnings(b Bounds) (list []string) {
 	}
 	for _, kind := range b.Kinds.With {
 		if !slices.ContainsFunc(b.outcomes(), func(o *outcome.Outcome) bool { return o.Kind == kind }) {
-			list = append(list, fmt.Sprintf("no schedule has had a fault of the kind %s, which needs Run", kind))
+			list = append(list, fmt.Sprintf("no schedule had a fault of the kind %s, which needs Run", kind))
 		}
 	}
 	return list

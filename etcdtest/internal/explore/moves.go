@@ -330,7 +330,7 @@ func (r *Run) crash(m *message) {
 	r.describeEvent(m, fmt.Sprintf("the process of %s crashes, and is down for %v", m.client.name, downtime))
 	if fate == move.LoseResponse {
 		row, _ := r.perform(m, r.machine, move.Serve)
-		row.Title = "has just sent:"
+		row.Title = "just sent:"
 		r.describe(m, row)
 	}
 

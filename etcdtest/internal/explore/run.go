@@ -221,7 +221,7 @@ func (r *Run) decide(others [numRanks]int) (index int) {
 
 	r.steps++
 	if r.steps > maxSteps {
-		r.config.Abort(fmt.Sprintf("the test has not ended after %d steps. If a client polls or retries forever, "+
+		r.config.Abort(fmt.Sprintf("the test did not end within %d steps. If a client polls or retries forever, "+
 			"give it a limit or a longer pause", maxSteps))
 	}
 	return index

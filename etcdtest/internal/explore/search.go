@@ -232,8 +232,8 @@ func (s *Search) FormatPass(b Bounds) string {
 	if s.IsComplete() {
 		return fmt.Sprintf("All %s %v passed.", text, b)
 	}
-	departures := english.Count(len(s.queue[0].schedule().Departures)-1, "departure")
-	return fmt.Sprintf("%s %v passed, complete only up to %s from the default order.", text, b, departures)
+	deviations := english.Count(len(s.queue[0].schedule().Departures)-1, "deviation")
+	return fmt.Sprintf("%s %v passed, complete only up to %s from the default order.", text, b, deviations)
 }
 
 // FormatCoverage says in a few lines what the schedules have tried, and what none has.

@@ -46,7 +46,7 @@ var (
 		Text: "the term, the leader and the responding member differ between responses",
 	})
 	Stall = add(Outcome{
-		Name: "stall", Class: Delay, Needs: Message, Kind: faults.ClientPartition,
+		Name: "delay", Class: Delay, Needs: Message, Kind: faults.ClientPartition,
 		Text: "a request or an event is held back while time passes",
 	})
 	SlowResponse = add(Outcome{

@@ -153,7 +153,7 @@ func read(t *testing.T, name string) string {
 // The child process skips the tests of the guide, including this one.
 func TestGuideProgramsUnderExplore(t *testing.T) {
 	depth.SkipIfShort(t, "it runs all programs again")
-	child := exec.CommandContext(t.Context(), os.Args[0], "-test.skip=Guide", "-explore", "-castaway.schedules=10")
+	child := exec.CommandContext(t.Context(), os.Args[0], "-test.skip=Guide", "-explore", "-castaway.max-schedules=10")
 	if out, err := child.CombinedOutput(); err != nil {
 		t.Errorf("%v:\n%s", err, out)
 	}

@@ -57,7 +57,7 @@ func describe(s goruntime.Stall) string {
 	where := at(locations(s.Culprits, func(goruntime.Goroutine) bool { return true }))
 	switch s.Cause {
 	case goruntime.Busy:
-		return fmt.Sprintf("a goroutine has computed for %v without waiting%s", maxBusyCPU, where)
+		return fmt.Sprintf("a goroutine computed for %v without waiting%s", maxBusyCPU, where)
 	case goruntime.Mutex:
 		if goruntime.HasDurableMutexes() {
 			return "a goroutine waits for a mutex" + where +

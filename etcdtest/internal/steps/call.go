@@ -209,7 +209,7 @@ func formatError(err error) string {
 	switch {
 	case isFromEtcd:
 	case errors.Is(err, context.Canceled), errors.Is(err, context.DeadlineExceeded): // as a member sees it
-		return "the client stops waiting, or has lost its connection"
+		return "the client stops waiting, or lost its connection"
 	case s.Code() == codes.Canceled:
 		return canceledByClient
 	case s.Code() == codes.DeadlineExceeded:

@@ -18,7 +18,7 @@ type Report struct {
 // Marked says what the steps with IsFault are.
 func (r Report) Marked() string {
 	if r.IsSchedule {
-		return "a departure"
+		return "a deviation"
 	}
 	return "a fault, or its end"
 }

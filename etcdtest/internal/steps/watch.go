@@ -36,7 +36,7 @@ func WatchRow(r watch.Response) figure.Row {
 	case r.Canceled:
 		row.Status, row.Response, row.Tone = "canceled", r.Reason, figure.Unknown
 		if r.CompactRevision > 0 {
-			row.Response = fmt.Sprint("its revision has been compacted, up to ", r.CompactRevision)
+			row.Response = fmt.Sprint("its revision was compacted, up to ", r.CompactRevision)
 		}
 	case n == 0:
 		row.Response = fmt.Sprint("no event up to revision ", r.Revision)

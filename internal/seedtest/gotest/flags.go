@@ -10,18 +10,24 @@ import (
 )
 
 var (
-	seedFlag    = flag.Uint64("castaway.seed", 0, "test only this `seed`")
-	membersFlag = flag.Int("castaway.members", 0, "etcdtest, rafttest: use `n` members (default: set by the test)")
-	reportFlag  = flag.String("castaway.report", "", "write the report of the first failure to this `file`")
-	faultsFlag  seedtest.Selection
-	planFlags   seedtest.Settings
+	seedFlag = flag.Uint64("castaway.seed", 0,
+		"run only this `seed`, to repeat a failure; a seed determines all random choices of a run")
+	membersFlag = flag.Int("castaway.members", 0,
+		"etcdtest, rafttest: simulate a cluster of `n` members (default: set by the test)")
+	reportFlag = flag.String("castaway.report", "", "write the HTML report of the first failure to this `file`")
+	faultsFlag seedtest.Selection
+	planFlags  seedtest.Settings
 )
 
 func init() {
-	flag.StringVar(&planFlags.Count, "castaway.seeds", "", "test `n` seeds (default: set by the test)")
-	flag.StringVar(&planFlags.First, "castaway.first-seed", "", "begin with this `seed` instead of 0, or with random")
-	flag.StringVar(&planFlags.Shard, "castaway.shard", "", "test only part `i/n` of the seeds, counting from 0")
-	flag.StringVar(&planFlags.Budget, "castaway.for", "", "start seeds for this `time` in each test")
+	flag.StringVar(&planFlags.Count, "castaway.seeds", "",
+		"run each test with `n` seeds (default: CASTAWAY_SEEDS, or set by the test)")
+	flag.StringVar(&planFlags.First, "castaway.first-seed", "",
+		"start at this `seed`: a number, or \"random\" (default: CASTAWAY_FIRST_SEED, or 0)")
+	flag.StringVar(&planFlags.Shard, "castaway.shard", "",
+		"split the seeds among n machines, and run part `i/n`, counting from 0 (default: CASTAWAY_SHARD)")
+	flag.StringVar(&planFlags.Budget, "castaway.for", "",
+		"keep starting new seeds for this `time` in each test, such as 10m (default: CASTAWAY_FOR)")
 	flag.Var(&faultsFlag, "castaway.faults",
 		"etcdtest, rafttest: with -castaway.seed, inject only the faults with these `numbers`, such as 2,5, or none")
 }

@@ -67,7 +67,7 @@ func (b *Build) keepCoverage(ctx context.Context) error {
 	_ = cmd.Run() // TestMain may fail without tests
 	profile, err := os.ReadFile(name)
 	if err != nil {
-		return fmt.Errorf("can't tell which packages -cover has instrumented: %w", err)
+		return fmt.Errorf("can't tell which packages -cover instrumented: %w", err)
 	}
 
 	var packages []string

@@ -84,11 +84,11 @@ func faultSection(run *trace.Run) section {
 	s.lines = slices.Compact(s.lines)
 
 	if run.Unrepeatable {
-		s.advice = "This run did not repeat, so its faults were not reduced, and the command may pass. The test has " +
-			"not found out why. In general, the seed does not control simultaneous timers, select, the order of " +
+		s.advice = "This run did not repeat, so its faults were not reduced, and the command may pass. The test did " +
+			"not find out why. In general, the seed does not control simultaneous timers, select, the order of " +
 			"maps, other random sources, global variables from earlier runs, or a busy machine."
 	} else if run.ShrinkingStopped {
-		s.advice = "Shrinking stopped early, so fewer faults may suffice. -castaway.shrink=10m allows longer."
+		s.advice = "Shrinking stopped early, so fewer faults may suffice. -castaway.shrink-for=10m allows longer."
 	}
 	return s
 }

@@ -13,10 +13,10 @@ func InUserCode(g goruntime.Goroutine) bool { return slices.ContainsFunc(g.Frame
 // FormatStall says where and why virtual time stalls. No stall proves a bug.
 func FormatStall(s goruntime.Stall) string {
 	if s.Cause == goruntime.Unknown {
-		return "Virtual time stalls at an unknown line: " + goruntime.ErrUnreadable.Error() + "."
+		return "Virtual time is blocked at an unknown line: " + goruntime.ErrUnreadable.Error() + "."
 	}
 	if i := slices.IndexFunc(s.Culprits, InUserCode); s.Cause == goruntime.Busy && i >= 0 {
-		return "Virtual time stalls at " +
+		return "Virtual time is blocked at " +
 			strings.Join(userLines(s.Culprits[i].Frames), ", called from ") +
 			". A goroutine keeps the CPU busy. Look for a loop that does not wait."
 	}
@@ -32,5 +32,5 @@ func FormatStall(s goruntime.Stall) string {
 			"Virtual time can't pass during that wait, so the test can't tell whether it is a deadlock."
 	}
 	// Any of the lines will do, but the choice must not depend on the order of goroutines.
-	return "Virtual time stalls at " + slices.Min(lines) + ". " + reason
+	return "Virtual time is blocked at " + slices.Min(lines) + ". " + reason
 }

@@ -43,7 +43,7 @@ func TestBlockedOnMutex(t *testing.T) {
 // checkStall checks that the description of s has the line with the given code, and the reason.
 func checkStall(t *testing.T, s goruntime.Stall, code, reason string) {
 	t.Helper()
-	text := strings.TrimPrefix(FormatStall(s), "Virtual time stalls at ")
+	text := strings.TrimPrefix(FormatStall(s), "Virtual time is blocked at ")
 	checkLine(t, &trace.Event{Code: []string{text}}, code)
 	if !strings.Contains(text, reason) {
 		t.Errorf("got %q, want %q", text, reason)

@@ -76,7 +76,7 @@ func TestOutput(t *testing.T) {
 	}
 
 	// With the default limit, a slow machine would remove fewer faults.
-	const noLimit = " -castaway.shrink=24h0m0s"
+	const noLimit = " -castaway.shrink-for=24h0m0s"
 	printed, err := goTest(t, "labs", flags+noLimit)
 	if err == nil {
 		t.Error("the test has passed")

@@ -129,7 +129,7 @@ func TestWithoutRebuild(t *testing.T) {
 	}
 
 	for test, want := range map[string]string{
-		"TestSleepUnderLock": `(?s)could not be tested\. Virtual time stalls at rafts_test.go:\d+ .*\nFAIL`,
+		"TestSleepUnderLock": `(?s)could not be tested\. Virtual time is blocked at rafts_test.go:\d+ .*\nFAIL`,
 		"TestNoCrashes":      `(?s)Not checked: goroutine schedules .*\nPASS`,
 	} {
 		cmd := exec.Command(copied, "-test.v", "-test.run="+test, "-castaway.seeds=1")
@@ -223,9 +223,9 @@ func TestMistakes(t *testing.T) {
 					goruntime.SkipIfUnknown(t)
 				}
 				flags := []string{"-test.run=^TestRaft$/^" + style.name + "$", "-mistake=" + string(known.Mistake)}
-				shrink := "-castaway.shrink=0" // it takes far longer than the search
+				shrink := "-castaway.shrink-for=0" // it takes far longer than the search
 				if depth.Complete() {
-					shrink = "-castaway.shrink=20m" // to the end, so that the report is the same on a slow machine
+					shrink = "-castaway.shrink-for=20m" // to the end, so that the report is the same on a slow machine
 				}
 
 				output, err := exec.Command(os.Args[0], append(flags, shrink)...).CombinedOutput()
@@ -239,7 +239,7 @@ func TestMistakes(t *testing.T) {
 					t.Errorf("the pause is not named:\n%s", output)
 				}
 
-				flags = append(flags, "-castaway.shrink=0")
+				flags = append(flags, "-castaway.shrink-for=0")
 				flags = append(flags, strings.Fields(repeatFlags.FindString(string(output)))...)
 				if again, err := exec.Command(os.Args[0], flags...).CombinedOutput(); err == nil {
 					t.Errorf("the command in the report does not repeat it:\n%s\n%s", output, again)

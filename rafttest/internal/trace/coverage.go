@@ -94,9 +94,9 @@ func (c *Coverage) Unexercised(required Part) (list []string) {
 	switch {
 	case required < Snapshots || c.SnapshotsInstalled > 0:
 	case c.SnapshotsTaken == 0:
-		list = append(list, "snapshots, because no member has saved one with a method Snapshot(int, []byte)")
+		list = append(list, "snapshots, because no member saved one with a method Snapshot(int, []byte)")
 	default:
-		list = append(list, "the installation of snapshots, because no member has needed one")
+		list = append(list, "the installation of snapshots, because no member needed one")
 	}
 	return list
 }
@@ -146,7 +146,7 @@ func (c *Coverage) Remarks(gaps []string) (list []string) {
 	}
 	if !c.Locked && c.Unexplored == "" {
 		list = append(list,
-			"Not explored: goroutine schedules, because no member has locked a mutex of your own module.")
+			"Not explored: goroutine schedules, because no member locked a mutex of your own module.")
 	}
 	return append(list, FormatPolling(c.Polling)...)
 }

@@ -145,9 +145,9 @@ func (e *Event) formatMember() string { return cmp.Or(e.MemberName, fmt.Sprint("
 
 var phrases = map[Kind]string{
 	AwaitsMutex:    "waits for a mutex",
-	HoldsMutex:     "holds that mutex, which it has locked here:",
+	HoldsMutex:     "holds that mutex, which it locked here:",
 	Blocked:        "waits or sleeps here:",
-	GoroutineEnded: "has ended",
+	GoroutineEnded: "exited",
 	ClientCalled:   "a call begins: client ",
 	AllFaultsEnded: "partitions and random message loss end",
 	TimedOut:       "the test stops waiting for ",

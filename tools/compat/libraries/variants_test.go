@@ -129,7 +129,7 @@ func TestVoteNotSaved(t *testing.T) {
 // With a short log, hashicorp/raft has to install snapshots, and then really fails: see README.md.
 func TestStaleSnapshot(t *testing.T) {
 	depth.SkipIfShort(t, "it searches for a seed")
-	wantOutput(t, []string{"--- FAIL", "ApplyOrder is violated"}, "-test.run=^TestHashicorp$", "-trailing-logs=1", "-castaway.seeds=200", "-castaway.shrink=0")
+	wantOutput(t, []string{"--- FAIL", "ApplyOrder is violated"}, "-test.run=^TestHashicorp$", "-trailing-logs=1", "-castaway.seeds=200", "-castaway.shrink-for=0")
 }
 
 // A pass means little unless the checker could follow the votes and the logs.

@@ -22,17 +22,15 @@ const MAX_QUOTA = 512 << 20;
 
 /** Validates the options of `open`, and fills in the defaults. */
 export function nodeOptions(dir: string, options: OpenOptions): NodeOptions {
-  checkFields("options", options, ["durability", "quota", "history", "allowUnlocked"]);
-  const { durability = "strict", quota = 256 << 20, history = 10_000, allowUnlocked } = options;
-  if (durability !== "strict" && durability !== "relaxed") {
-    throw invalidArgument("durability", '"strict" or "relaxed"', durability);
-  }
+  checkFields("options", options, ["noSync", "quota", "history", "allowUnlocked"]);
+  const { noSync = false, quota = 256 << 20, history = 10_000, allowUnlocked } = options;
+  if (typeof noSync !== "boolean") throw invalidArgument("noSync", "true or false", noSync);
   if (checkInteger("quota", quota, 1) > MAX_QUOTA)
     throw invalidArgument("quota", `at most ${MAX_QUOTA}`, quota);
   const revisions = history === Infinity ? 0 : checkInteger("history", history, 1);
   return {
     dir,
-    noSync: durability === "relaxed",
+    noSync,
     allowUnlocked: allowUnlocked === true,
     quota,
     history: revisions,
@@ -43,7 +41,7 @@ export function nodeOptions(dir: string, options: OpenOptions): NodeOptions {
 /** Describes the options on which all who share a store must agree. */
 export function formatOptions({ noSync, quota, history, minHistory }: NodeOptions): string {
   const revisions = minHistory < history ? `${history} by default` : history || Infinity;
-  return `durability: "${noSync ? "relaxed" : "strict"}", quota: ${quota}, history: ${revisions}`;
+  return `noSync: ${noSync}, quota: ${quota}, history: ${revisions}`;
 }
 
 export interface EngineOptions {

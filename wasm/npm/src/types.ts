@@ -19,8 +19,8 @@ export interface KeyValue<T extends Data = string> {
 }
 
 export interface OpenOptions {
-  /** "strict", the default, acknowledges a write once it is synced. "relaxed" may lose writes in a power failure. */
-  durability?: "strict" | "relaxed" | undefined;
+  /** Acknowledges a write before it is synced, so a power failure may lose the latest writes. The default is false. */
+  noSync?: boolean | undefined;
   /** The size limit of the store in bytes, including its history. All of it is in memory. The default is 256 MiB. */
   quota?: number | undefined;
   /**

@@ -117,7 +117,7 @@ test("history gives way on a disk that is smaller than the quota", async () => {
   });
   onTestFinished(() => statfs.mockRestore());
 
-  const db = await open({ quota: undefined, durability: "relaxed" }, "small-disk");
+  const db = await open({ quota: undefined, noSync: true }, "small-disk");
   const large = new Uint8Array(1 << 20);
   await repeat(30, () => db.put("k", large));
   await Promise.all(range(30).map(() => db.put("k", large)));

@@ -60,7 +60,7 @@ type options struct {
 	sharedArgs []string
 }
 
-// faultKinds is the value of --skip or --with.
+// faultKinds is the value of --without or --with.
 type faultKinds []faults.Kind
 
 func (k faultKinds) String() string { return k.join(",") }
@@ -93,27 +93,39 @@ const (
 	maxMembers = action.MaxMembers
 )
 
-const help = `Serve a simulated cluster of etcd members in real time, to programs in any
-language. Faults come from a seed, from a scenario (FILE), from the console, or
-from an HTTP API. No data is kept. The guide is docs/test/any-language.md.
+const help = `Test how a program copes with etcd's failures. This command serves a simulated
+etcd cluster on real ports, and injects faults such as crashes, partitions and
+lost responses. Any etcd client can connect. No data is kept.
 
-With COMMAND, start a new cluster for each seed, and run COMMAND with its address
-in ETCD_ENDPOINTS. Random faults follow its connections and requests. If it
-fails, run it again with fewer faults to find those that matter. A seed repeats
-the faults, but not how they interleave with the program's requests.
-For shards and environment variables, see docs/test/many-machines.md.
+COMMAND is your test. It finds the cluster in the variable ETCD_ENDPOINTS. With
+--seeds N, it runs N times, each time against a new cluster with another seed. A
+seed is a number that determines the random faults. Without a seed, there are no
+random faults.
 
-Without COMMAND, serve until Ctrl-C, and read commands from the standard input:
+If the test fails, Castaway shrinks the failure: it reruns the test with fewer
+faults to find those that matter. Then it prints a command that repeats those
+faults. Your program runs in real time, so its timing can differ between runs.
+
+Without COMMAND, the cluster runs until Ctrl-C, and you can type these commands:
 
   isolate leader      crash S2          restart           heal
   start-faults        end-faults        status            help
+
+FILE is a scenario that sets up the cluster and schedules faults of your choice.
+See castaway help scenario.
+
+With COMMAND, the variables CASTAWAY_SEEDS, CASTAWAY_FIRST_SEED, CASTAWAY_SHARD
+and CASTAWAY_FOR are the defaults of the flags with those names. --seed ignores
+these variables.
+
+Guide: docs/test/any-language.md
 
 Exit status:
   0    success
   1    COMMAND failed or timed out, or an expectation in FILE does not hold
   2    invalid input: a flag, FILE, or a command to the console or the API
-  3    nothing was tested: no seed had both requests and its faults. Also if
-       the check of the cluster's history is undecided
+  3    nothing was tested, because no run had both requests and its faults;
+       or the check of the cluster's history reached no verdict
   4    Castaway has a bug: it panicked, or its cluster violated a guarantee of
        etcd. A crash in the background ends it with SIGABRT (134) instead
   5    the cluster or COMMAND can't start, or a file can't be written
@@ -123,10 +135,20 @@ Exit status:
 func NewCommand() *cobra.Command {
 	var o options
 	cmd := &cobra.Command{
-		Use:     "cluster [FILE] [flags] [-- COMMAND...]",
-		Short:   "Test a program in any language against a simulated cluster with faults",
-		Long:    help,
-		Example: "  castaway cluster --seeds 20 -- pytest tests/\n  castaway cluster --members 5 --seed 7",
+		Use:   "cluster [FILE] [flags] [-- COMMAND...]",
+		Short: "Test a program in any language against a simulated cluster with faults",
+		Long:  help,
+		Example: `  # Run your tests 20 times, with different faults each time.
+  castaway cluster --seeds 20 -- pytest tests/
+
+  # Run seeds 100 to 119, without crashes or pauses.
+  castaway cluster --seeds 20 --first-seed 100 --without crash,pause -- pytest tests/
+
+  # Repeat seed 3 with only its second fault.
+  castaway cluster --seed 3 --faults 2 -- pytest tests/
+
+  # Serve five members, and inject faults by hand.
+  castaway cluster --members 5`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := o.complete(cmd, args); err != nil {
 				return err
@@ -143,34 +165,38 @@ func NewCommand() *cobra.Command {
 
 func (o *options) addFlags(f *pflag.FlagSet) {
 	f.SortFlags = false
-	f.StringVar(&o.planFlags.Count, "seeds", "", "run COMMAND with this `number` of seeds, from --seed or 1 on")
-	f.StringVar(&o.seed, "seed", "", "inject the random faults of this `seed`: a number, or random")
-	f.StringVar(&o.planFlags.First, "first-seed", "", "like --seed, but take the other seeds from the environment")
-	f.StringVar(&o.planFlags.Shard, "shard", "", "run only part `i/n` of the seeds, counting from 0")
-	f.StringVar(&o.planFlags.Budget, "for", "", "start seeds for this `time`; without COMMAND, end after it")
-	f.Var(&o.only, "faults", "inject only the seed's faults with these `numbers`, such as 2,5, or none")
-	f.Var((*faultKinds)(&o.kinds.Without), "skip",
-		"inject no random faults of these `kinds`: "+faultKinds(faults.Kinds()).join(", "))
+	f.StringVar(&o.planFlags.Count, "seeds", "", "run COMMAND this `number` of times, each time with the next seed")
+	f.StringVar(&o.seed, "seed", "", "run once, with the faults of this `seed`: a number, or \"random\"")
+	f.StringVar(&o.planFlags.First, "first-seed", "",
+		"start --seeds or --for at this `seed`: a number, or \"random\" (default 1, or the seed in FILE)")
+	f.StringVar(&o.planFlags.Shard, "shard", "",
+		"split the seeds among n machines, and run part `i/n`, where 0/4 is the first of four")
+	f.StringVar(&o.planFlags.Budget, "for", "",
+		"keep starting new seeds for this `time`, such as 10m; without COMMAND, stop serving after it")
+	f.Var(&o.only, "faults",
+		"with --seed, inject only the faults with these `numbers` from a report, such as 2,5, or \"none\"")
+	f.Var((*faultKinds)(&o.kinds.Without), "without",
+		"never inject these `kinds` of random faults, separated by commas: "+faultKinds(faults.Kinds()).join(", "))
 	f.Var((*faultKinds)(&o.kinds.With), "with",
-		"also inject random faults of these `kinds`: "+faultKinds(faults.OnRequest()).join(", "))
+		"also inject these `kinds` of faults, which are off by default: "+faultKinds(faults.OnRequest()).join(", "))
 	f.DurationVar(&o.faultsFor, "faults-for", 0,
-		"end the random faults after this `time` (default with COMMAND: half of --timeout)")
-	f.DurationVar(&o.timeout, "timeout", 10*time.Minute, "fail a run of COMMAND after this `time`")
-	f.DurationVar(&o.shrinkFor, "shrink-for", 5*time.Minute, "spend at most this `time` on shrinking; 0 for none")
-	f.IntVar(&o.jobs, "jobs", 1, "`number` of runs of COMMAND at the same time")
+		"stop the random faults after this `time` in each run (default with COMMAND: half of --timeout)")
+	f.DurationVar(&o.timeout, "timeout", 10*time.Minute, "fail a run if COMMAND takes longer than this `time`")
+	f.DurationVar(&o.shrinkFor, "shrink-for", 5*time.Minute,
+		"shrink a failure for at most this `time`; 0 turns shrinking off")
+	f.IntVar(&o.jobs, "jobs", 1, "`number` of seeds to run in parallel")
 	f.StringVar(&o.out, "out", "",
 		"write index.html, junit.xml and failed runs to this `directory` (default with --seeds: "+defaultOut+")")
-	f.BoolVarP(&o.verbose, "verbose", "v", false, "print the output of COMMAND and the cluster's events at once")
+	f.BoolVarP(&o.verbose, "verbose", "v", false, "print the output of COMMAND and the cluster's events as they happen")
 
-	f.IntVar(&o.members, "members", 3, "`number` of members")
+	f.IntVar(&o.members, "members", 3, "`number` of members in the cluster")
 	f.StringVar(&o.addr, "addr", "127.0.0.1", "serve etcd's API on this `address`; the control API stays on loopback")
 	f.StringVar(&o.advertiseAddr, "advertise-addr", "",
 		"`address` by which clients reach this machine (default --addr, or 127.0.0.1 for 0.0.0.0)")
 	f.Uint16Var(&o.port, "port", 0,
 		"`port` of the first member, or 0 for free ports (default 2379, with COMMAND 0)")
 	o.tls.addFlags(f)
-	f.Uint32Var(&o.tokenTTL, "auth-token-ttl", 300,
-		"`seconds` after which a member refuses a token that it has not seen")
+	f.Uint32Var(&o.tokenTTL, "auth-token-ttl", 300, "`seconds` after which an unused login token expires")
 
 	f.StringVar(&o.save, "save", "", "save the run to this `file`, as a scenario that replays it")
 	f.StringVar(&o.record, "record", "", "write all requests and responses to this `file`, for castaway check")
@@ -236,7 +262,7 @@ func (o *options) complete(cmd *cobra.Command, args []string) (err error) {
 }
 
 // seedSettings returns the flags that select seeds, completed from the environment. The variables apply neither to a
-// cluster without a command, nor to --seed alone, which is how a failure is repeated.
+// cluster without a command, nor to --seed, which is how a failure is repeated.
 func (o *options) seedSettings() seedtest.Settings {
 	firstFlag := "seed"
 	if o.planFlags.First != "" {
@@ -244,7 +270,7 @@ func (o *options) seedSettings() seedtest.Settings {
 	}
 	f := o.planFlags.FromFlags("--", firstFlag)
 	f.First = cmp.Or(f.First, o.seed)
-	if len(o.command) == 0 || (o.seed != "" && f.Count == "" && f.Budget == "") {
+	if len(o.command) == 0 || o.seed != "" {
 		return f
 	}
 	return f.OrEnvironment(os.Getenv)
@@ -265,6 +291,7 @@ func (o *options) validate(isSet func(flag string) bool, hasFile bool) error {
 	}{
 		{"seeds shard timeout shrink-for jobs out verbose", !hasCommand, "needs a command, such as: -- pytest tests/"},
 		{"first-seed", o.seed != "", "contradicts --seed"},
+		{"seed", hasManySeeds, "selects one run: use --first-seed with --seeds or --for"},
 		{"jobs", o.jobs < 1 || o.jobs > maxJobs, fmt.Sprint("must be from 1 to ", maxJobs)},
 		{"members", o.members < 1 || o.members > maxMembers, fmt.Sprint("must be from 1 to ", maxMembers)},
 		{"members", hasFile, "does not apply to FILE: write a line such as `members 5` there"},
@@ -272,7 +299,7 @@ func (o *options) validate(isSet func(flag string) bool, hasFile bool) error {
 		{"timeout", o.timeout <= 0, "must be positive"},
 		{"faults-for", o.faultsFor <= 0, "must be positive"},
 		{"shrink-for", o.shrinkFor < 0, "must not be negative"},
-		{"skip", o.kinds.IsEmpty(), "leaves no kind of fault: for a run without faults, omit --seed and --seeds"},
+		{"without", o.kinds.IsEmpty(), "leaves no kind of fault: for a run without faults, omit --seed and --seeds"},
 		{"faults", hasManySeeds, "selects faults of one seed: use --seed instead of --seeds"},
 		{"faults", selectsFirstRound && !o.random, "needs --seed"},
 		{"save record page", hasManySeeds, "applies to one run: use --seed instead of --seeds"},

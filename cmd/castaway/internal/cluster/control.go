@@ -85,7 +85,7 @@ func (c *controlServer) authorize(handle func(http.ResponseWriter, *http.Request
 		site := r.Header.Get("Sec-Fetch-Site") // empty for clients that are not browsers
 		authorized := subtle.ConstantTimeCompare([]byte(r.Header.Get("Authorization")), []byte("Bearer "+c.token)) == 1
 		if !authorized || (site != "" && site != "same-origin") {
-			http.Error(w, "the token is missing or wrong: use the address that castaway cluster has printed, "+
+			http.Error(w, "the token is missing or wrong: use the address that castaway cluster printed, "+
 				`or send the header "Authorization: Bearer $CASTAWAY_TOKEN"`, http.StatusForbidden)
 			return
 		}

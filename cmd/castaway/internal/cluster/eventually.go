@@ -21,12 +21,19 @@ func NewEventuallyCommand() *cobra.Command {
 	var limit time.Duration
 	cmd := &cobra.Command{
 		Use:   "eventually [--within TIME] -- CHECK...",
-		Short: "In a test under castaway cluster: end the faults, and wait until a check passes",
-		Long: `End the random faults of the cluster that runs this test, except for one that
-never heals. Then run CHECK until it succeeds, each time for at most ten seconds.
-If it does not in time, print its last output, and exit with status 1.`,
-		Example: "  castaway eventually -- curl -f http://127.0.0.1:8008/primary",
-		Args:    cobra.MinimumNArgs(1),
+		Short: "Check that a program under castaway cluster recovers from the faults",
+		Long: `Check that your program recovers once the faults are over. Call this command
+from a test script that castaway cluster runs.
+
+It ends the random faults, except for a permanent one, such as a member that
+stays isolated. Then it repeats the command CHECK until CHECK succeeds. Each
+attempt may take ten seconds.
+
+Exit status: 0 if CHECK succeeded, 1 if it still failed after the time --within,
+2 for invalid input or outside castaway cluster.`,
+		Example: `  # Wait until your service reports that it is healthy again.
+  castaway eventually --within 30s -- curl -f http://127.0.0.1:8008/health`,
+		Args: cobra.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, check []string) error {
 			if err := endTransientFaults(cmd.Context()); err != nil {
 				return err
@@ -51,11 +58,11 @@ func endTransientFaults(ctx context.Context) error {
 
 	response, err := http.DefaultClient.Do(request)
 	if err != nil {
-		return fmt.Errorf("CASTAWAY_URL leads to no cluster; run this under castaway cluster -- COMMAND: %w", err)
+		return fmt.Errorf("there is no cluster at CASTAWAY_URL; run this under castaway cluster -- COMMAND: %w", err)
 	}
 	_ = response.Body.Close() // the status says enough
 	if response.StatusCode != http.StatusOK {
-		return fmt.Errorf("%s has responded with %s; check CASTAWAY_TOKEN", url, response.Status)
+		return fmt.Errorf("%s responded with %s; check CASTAWAY_TOKEN", url, response.Status)
 	}
 	return nil
 }

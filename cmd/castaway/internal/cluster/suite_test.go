@@ -99,9 +99,9 @@ func TestSuite(t *testing.T) {
 		{"passes", "--seeds 3 --jobs 2", putThen(10, pass), cli.StatusOK, `\[3/3\].*3 seeds: 3 passed\n`, [3]int{}},
 		{"no seeds", "", putThen(1, pass), cli.StatusOK, `the output of seed 1\n`, [3]int{}},
 		{
-			"one seed fails", "--seeds 3 --seed 5 --skip crash",
+			"one seed fails", "--seeds 3 --first-seed 5 --without crash",
 			putThen(10, func(s *session) string { return failIf(s.trial.seed == 6 && hasFault(s, "21")) }), cli.StatusFailed,
-			`\| <b>.* of seed 6.*cluster --skip=crash --seed 6 --faults 21 -- \S+ '<b>'\n.*real time.*1 failed, 2 passed`,
+			`\| <b>.* of seed 6.*cluster --without=crash --seed 6 --faults 21 -- \S+ '<b>'\n.*real time.*1 failed, 2 passed`,
 			[3]int{1, 0, 0},
 		},
 		{
@@ -133,7 +133,7 @@ func TestSuite(t *testing.T) {
 		},
 		{
 			"ends before any fault", "--seed 1 --faults 30", putThen(2, pass), cli.StatusUndecided,
-			`nothing was tested: in seed 1, the run has had no fault with the number 30`,
+			`nothing was tested: in seed 1, the run had no fault with the number 30`,
 			[3]int{0, 1, 0},
 		},
 		{

@@ -29,10 +29,11 @@ type tlsOptions struct {
 
 func (t *tlsOptions) addFlags(f *pflag.FlagSet) {
 	f.BoolVar(&t.Auto, "auto-tls", false, "serve TLS with generated certificates, and pass their paths to clients")
-	f.BoolVar(&t.ClientCertAuth, "client-cert-auth", false, "require a certificate from clients; its CN is their user")
+	f.BoolVar(&t.ClientCertAuth, "client-cert-auth", false,
+		"require a client certificate, and use its common name as the user")
 	f.StringVar(&t.CertFile, "cert-file", "", "serve TLS with the certificate in this `file`")
-	f.StringVar(&t.KeyFile, "key-file", "", "`file` with the key of --cert-file")
-	f.StringVar(&t.CAFile, "trusted-ca-file", "", "require a certificate from an authority in this `file`")
+	f.StringVar(&t.KeyFile, "key-file", "", "`file` with the private key for --cert-file")
+	f.StringVar(&t.CAFile, "trusted-ca-file", "", "require a client certificate that is signed by a CA in this `file`")
 }
 
 func (t *tlsOptions) hasFiles() bool { return t.CertFile != "" || t.KeyFile != "" || t.CAFile != "" }

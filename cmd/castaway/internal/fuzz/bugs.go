@@ -20,9 +20,14 @@ func newBugsCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "bugs",
 		Short: "List known bugs of Raft and etcd",
-		Long: `List known ways to get Raft and etcd wrong, with the property that each one violates.
-The line "bug NAME" in a scenario injects one. castaway bugs show NAME lists reports
-from other projects, and says whether each describes the same bug or a related one.`,
+		Long: `List the known bugs of Raft and etcd that the simulator can reproduce. Each line
+has the bug's name, the property that the bug violates, and a summary.
+
+To inject a bug into a simulated cluster, add the line "bug NAME" to a scenario.
+
+Guide: docs/learn/bugs.md`,
+		Example: `  castaway bugs
+  castaway bugs show commit-old-term`,
 		Args: cli.ArgCount(0, 0),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			table := tabwriter.NewWriter(cmd.OutOrStdout(), 0, 0, 2, ' ', 0)
@@ -39,9 +44,11 @@ from other projects, and says whether each describes the same bug or a related o
 
 func newShowBugCommand() *cobra.Command {
 	return &cobra.Command{
-		Use:     "show NAME",
-		Short:   "Describe a bug, and print a scenario that shows it",
-		Example: "  castaway bugs show commit-old-term",
+		Use:   "show NAME",
+		Short: "Describe a bug, and print a scenario that shows it",
+		Long: `Explain a known bug, list reports of the same or a related bug in other
+projects, and print a scenario that triggers it. castaway bugs lists the names.`,
+		Example: `  castaway bugs show commit-old-term`,
 		Args:    cli.ArgCount(1, 1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			b, err := findBug(args[0])
@@ -59,10 +66,14 @@ func newChallengeCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "challenge NAME",
 		Short: "Print an exercise: a cluster with a hidden bug",
-		Long: `Print a scenario that contains the bug under a code name, and no faults. The goal is
-to make the cluster violate a safety property. Send the link to students, and grade
-their submissions. A bug is refused if a generic series of faults exposes it.`,
-		Example: `  castaway bugs challenge commit-old-term > challenge.scenario
+		Long: `Make homework from a known bug. The command prints a scenario that has no
+faults, and hides the bug under a code name. Students must find faults that make
+the cluster violate a safety property.
+
+The command refuses a bug that is too easy, because a generic series of faults
+exposes it.`,
+		Example: `  # Create the exercise, make a link for the students, and grade their runs.
+  castaway bugs challenge commit-old-term > challenge.scenario
   castaway link challenge.scenario
   castaway grade challenge.scenario submissions/`,
 		Args: cli.ArgCount(1, 1),

@@ -48,39 +48,57 @@ func newFuzzCommand() *cobra.Command {
 	var flags fuzzFlags
 	cmd := &cobra.Command{
 		Use:   "fuzz",
-		Short: "Search for runs that violate a property, and shrink them",
-		Long: `Generate and check random runs, each with a random subset of all faults and clients.
-A run that violates a property is shrunk to a short scenario.
+		Short: "Search for bugs in Castaway's own Raft and store",
+		Long: `Search for bugs in Castaway's own Raft and store. To test a program that uses
+etcd, see castaway cluster instead.
 
-With --bug, inject a known bug and stop when it is found. With --out, save the state
-of the search, so that repeating the command resumes it. With the same number of
-jobs, a resumed search generates exactly the same runs as an uninterrupted one.
-At the end, campaign.html in that directory shows the findings, the growth of the
-coverage, how often each fault and event occurred, and what was never reached.
-For shards and environment variables, see docs/test/many-machines.md.
+The fuzzer simulates clusters with random clients and faults, and checks
+properties such as "a term has at most one leader". If a run violates one, the
+fuzzer shrinks the run: it removes what the failure does not need, and prints a
+short scenario.
 
-Exit status: 0 if no property was violated, or the injected bug was found; 1 if a
-property was violated or the bug was not found; 2 for invalid input; 5 for an I/O error.`,
-		Example: "  castaway fuzz --for 10m --out campaign\n  castaway fuzz --bug commit-old-term --for 1m",
-		Args:    cli.ArgCount(0, 0),
-		RunE:    func(cmd *cobra.Command, _ []string) error { return separateFailures(cmd, runFuzz(cmd, &flags)) },
+With --out, the search is saved, and the same command resumes it. The report
+campaign.html in that directory shows what was found, and which faults and
+events were covered.
+
+The variables CASTAWAY_SEEDS, CASTAWAY_FIRST_SEED, CASTAWAY_SHARD and
+CASTAWAY_FOR are the defaults of the flags with those names.
+
+Guide: docs/test/fuzz.md
+
+Exit status:
+  0  no property was violated; with --bug, the bug was found
+  1  a property was violated; with --bug, the bug was not found
+  2  invalid input
+  5  a file can't be read or written`,
+		Example: `  # Watch the fuzzer find a known bug.
+  castaway fuzz --bug commit-old-term --for 1m
+
+  # Search for ten minutes, and save the results.
+  castaway fuzz --for 10m --out campaign`,
+		Args: cli.ArgCount(0, 0),
+		RunE: func(cmd *cobra.Command, _ []string) error { return separateFailures(cmd, runFuzz(cmd, &flags)) },
 	}
 
 	f := cmd.Flags()
 	f.StringVar(&flags.profile, "profile", "everything",
-		"`name` of the fault profile: "+strings.Join(profileNames(), ", "))
-	f.StringVar(&flags.bug, "bug", "", "`name` of a bug to inject, or your own rule: 'rule quorum votes >= 2'")
+		"`name` of the set of faults and clients to use: "+strings.Join(profileNames(), ", "))
+	f.StringVar(&flags.bug, "bug", "",
+		"inject this `bug`, and stop when it is found: a name from castaway bugs, or a "+
+			"changed rule such as 'rule quorum votes >= 2'")
 	f.StringVar(&flags.planFlags.Budget, "for", "", "stop after this `time`, such as 10m (default: when interrupted)")
 	f.StringVar(&flags.planFlags.Count, "seeds", "", "stop after this `number` of runs")
 	f.IntVar(&flags.jobs, "jobs", runtime.GOMAXPROCS(0), "`number` of parallel runs")
-	f.StringVar(&flags.out, "out", "", "save the corpus, findings and state in this `directory`")
+	f.StringVar(&flags.out, "out", "", "save the findings and the state of the search in this `directory`")
 	f.StringVar(&flags.report, "report", "", "write an HTML report to this `file` (default: "+reportFile+" in --out)")
 	f.DurationVar(&flags.saveEvery, "save-every", 10*time.Second, "with --out, save the state at this `interval`")
-	f.StringVar(&flags.planFlags.Shard, "shard", "", "run shard `i/n` of the campaign, counting from 0")
-	f.StringVar(&flags.planFlags.First, "seed", "", "`number` that selects the runs of the campaign, or random")
-	f.IntVar(&flags.maxShrinkRuns, "shrink", 20_000, "maximum number of `runs` for shrinking one finding")
+	f.StringVar(&flags.planFlags.Shard, "shard", "",
+		"split the search among n machines, and run part `i/n`, where 0/4 is the first of four")
+	f.StringVar(&flags.planFlags.First, "first-seed", "",
+		"generate all runs from this `seed`: a number, or \"random\" for new runs each time (default 0)")
+	f.IntVar(&flags.maxShrinkRuns, "shrink-runs", 20_000, "shrink each failure for at most this `number` of runs")
 	f.IntVar(&flags.crossCheck, "cross-check", campaign.DefaultCrossCheckEvery,
-		"also check every `n`-th run with porcupine; 0 for none")
+		"also check every `n`-th run with porcupine, an independent checker; 0 turns that off")
 	f.BoolVar(&flags.json, "json", false, "print only the summary, as JSON with all findings")
 	f.BoolVar(&flags.quiet, "quiet", false, "do not show progress")
 	cmd.AddCommand(newFuzzMergeCommand(), newFuzzShrinkCommand(), newFuzzScoreCommand())
@@ -98,7 +116,7 @@ func profileNames() (names []string) {
 // runFuzz implements castaway fuzz: it runs one campaign shard per --jobs in parallel, and prints a summary.
 func runFuzz(cmd *cobra.Command, flags *fuzzFlags) error {
 	cli.CollectRarely()
-	plan, err := flags.planFlags.FromFlags("--", "seed").OrEnvironment(os.Getenv).Parse(0, 0)
+	plan, err := flags.planFlags.FromFlags("--", "first-seed").OrEnvironment(os.Getenv).Parse(0, 0)
 	if err != nil {
 		return err
 	}
@@ -167,7 +185,7 @@ func (f *fuzzFlags) validate() error {
 	case f.jobs < 1 || f.jobs > maxJobs:
 		return fmt.Errorf("--jobs: expected a number from 1 to %d, found %d", maxJobs, f.jobs)
 	case f.maxShrinkRuns < 1:
-		return fmt.Errorf("--shrink: expected a positive number of runs, found %d", f.maxShrinkRuns)
+		return fmt.Errorf("--shrink-runs: expected a positive number of runs, found %d", f.maxShrinkRuns)
 	case f.crossCheck < 0:
 		return fmt.Errorf("--cross-check: expected a positive number, or 0 to disable it, found %d", f.crossCheck)
 	case f.saveEvery <= 0:
@@ -308,7 +326,7 @@ func (s *search) printSummary(total *campaign.Total, report string) error {
 		"%d runs of %d simulated seconds in %.1f s, %.0f per second; %d failed\n",
 		this.Runs, this.Simulated, seconds, float64(s.runs)/seconds, s.found)
 	if s.flags.bug != "" && s.found == 0 {
-		text += fmt.Sprintf("%s was not found: try more time, another --seed or another --profile\n", s.flags.bug)
+		text += fmt.Sprintf("%s was not found: try more time, another --first-seed or another --profile\n", s.flags.bug)
 	}
 	if report != "" {
 		text += "report: " + report + "\n"

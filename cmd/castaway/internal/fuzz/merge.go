@@ -22,18 +22,23 @@ func newFuzzMergeCommand() *cobra.Command {
 	var into string
 	cmd := &cobra.Command{
 		Use:   "merge DIR…",
-		Short: "Combine the results of a sharded campaign",
-		Long: `Add up the shards of a campaign. The exit status is 1 if a property was violated, or
-else 3 if a shard is missing, unfinished or from another version.`,
-		Example: "  castaway fuzz merge shard-0 shard-1 --into all",
-		Args:    cli.ArgCount(1, -1),
+		Short: "Combine the results of a search on several machines",
+		Long: `Combine the results of a search that was split with castaway fuzz --shard. Each
+DIR is the --out directory of one part, or shard.
+
+Exit status: 1 if a property was violated. Otherwise 3 if a shard is missing,
+unfinished or from another version of Castaway, and 0 if all are complete.`,
+		Example: `  castaway fuzz --seeds 20 --shard 0/2 --out shard-0
+  castaway fuzz --seeds 20 --shard 1/2 --out shard-1
+  castaway fuzz merge shard-0 shard-1 --out all`,
+		Args: cli.ArgCount(1, -1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return separateFailures(cmd, runMerge(cmd.OutOrStdout(), args, into, asJSON))
 		},
 	}
 
 	cmd.Flags().BoolVar(&asJSON, "json", false, "print the result as JSON")
-	cmd.Flags().StringVar(&into, "into", "", "copy all corpora and findings to this `directory`, and write a report")
+	cmd.Flags().StringVar(&into, "out", "", "write the saved runs of all shards, and a report, to this `directory`")
 	return cmd
 }
 
@@ -78,7 +83,7 @@ func merge(dirs []string, destDir string) (*campaign.Total, error) {
 		shards := cli.Glob(dir, "shard-*.json")
 		if len(shards) == 0 {
 			return nil, fmt.Errorf("%s: there is no saved campaign in this directory: "+
-				"use one that castaway fuzz --out has written", dir)
+				"use one that castaway fuzz --out wrote", dir)
 		}
 		for _, name := range shards {
 			if err := mergeShard(&total, name, seen); err != nil {

@@ -133,7 +133,7 @@ func (r *campaignReport) writeSummary(w *markup.Writer) {
 	case t.Undecided > 0:
 		w.Verdict("undecided", "no violation, but not every run was decided", detail)
 	case t.Runs == 0:
-		w.Verdict("undecided", "no run has finished", detail)
+		w.Verdict("undecided", "no run finished", detail)
 	default:
 		// The first argument is the style sheet's name for the color of a success.
 		w.Verdict("linearizable", "no violation", detail)

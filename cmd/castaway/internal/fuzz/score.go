@@ -32,12 +32,16 @@ func newFuzzScoreCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "score",
 		Short: "Measure how fast each known bug is found",
-		Long: `Inject each known bug and search for it with the profile "everything", on one core
-and without hints. Print a table with the number of successful searches, the most
-frequently violated property, and the median number of runs, CPU seconds and lines
-of the shrunk scenario. A bug counts as found when a run violates a property but
-passes without the bug. A bug is skipped if its first three searches fail.`,
-		Args: cli.ArgCount(0, 0),
+		Long: `Measure how good the fuzzer is, for example after you changed it. The command
+injects each known bug, and searches for it several times, on one core and with
+all kinds of faults. A bug counts as found if a run fails with the bug and
+passes without it. If the first three searches miss a bug, the rest are skipped.
+
+The table shows how many searches found each bug, and which property it violated
+most often. It also has the medians of the runs, the CPU seconds, and the lines
+of the shrunk scenario.`,
+		Example: `  castaway fuzz score --bug commit-old-term --starts 3`,
+		Args:    cli.ArgCount(0, 0),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if s.bug != "" {
 				if _, err := findBug(s.bug); err != nil {
@@ -45,15 +49,16 @@ passes without the bug. A bug is skipped if its first three searches fail.`,
 				}
 			}
 			if s.starts < 1 || s.limit <= 0 || s.maxShrinkRuns < 0 {
-				return fmt.Errorf("--starts, --limit and --shrink: expected positive numbers")
+				return fmt.Errorf("--starts, --for and --shrink-runs: expected positive numbers")
 			}
 			return s.printTable(cmd)
 		},
 	}
 
 	cmd.Flags().IntVar(&s.starts, "starts", 10, "`number` of searches for each bug")
-	cmd.Flags().DurationVar(&s.limit, "limit", time.Minute, "stop each search after this much CPU `time`")
-	cmd.Flags().IntVar(&s.maxShrinkRuns, "shrink", 3000, "maximum number of `runs` for shrinking; 0 turns it off")
+	cmd.Flags().DurationVar(&s.limit, "for", time.Minute, "stop each search after this much CPU `time`")
+	cmd.Flags().IntVar(&s.maxShrinkRuns, "shrink-runs", 3000,
+		"shrink each failure for at most this `number` of runs; 0 turns shrinking off")
 	cmd.Flags().StringVar(&s.bug, "bug", "", "search only for the bug with this `name`")
 	return cmd
 }

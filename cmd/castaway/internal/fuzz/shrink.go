@@ -23,7 +23,7 @@ import (
 // shrinkFlags holds the flags of castaway fuzz shrink.
 type shrinkFlags struct {
 	maxRuns int
-	out     string
+	save    string
 	quiet   bool
 }
 
@@ -33,23 +33,24 @@ func newFuzzShrinkCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "shrink FILE",
 		Short: "Shrink a scenario that violates a property",
-		Long: `Search for the smallest scenario that violates the same property, and print it with
-comments about what happens. Also write it to NAME-shrunk.scenario next to
-NAME.scenario, and a report with diagrams to NAME-shrunk.html. If FILE is "-", read the
-standard input, and write files only with --out.
+		Long: `Make a failing scenario easier to understand. The command searches for the
+smallest scenario that violates the same property, and prints it with comments
+on what happens. Ctrl-C prints the smallest scenario so far.
 
-After an interrupt, print the smallest scenario so far. The same scenario always
-shrinks to the same result.`,
-		Example: "  castaway fuzz shrink campaign/found/LogMatching-whole-0123abcd.scenario",
-		Args:    cli.ArgCount(1, 1),
+For NAME.scenario, it also writes NAME-shrunk.scenario, and a report with
+diagrams to NAME-shrunk.html. If FILE is "-", it reads the standard input, and
+writes files only with --save.`,
+		Example: `  # Write small.scenario and small.html.
+  castaway fuzz shrink examples/bugs/commit-old-term.scenario --save small.scenario`,
+		Args: cli.ArgCount(1, 1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return separateFailures(cmd, runShrink(cmd, args[0], &flags))
 		},
 	}
 	f := cmd.Flags()
-	f.IntVar(&flags.maxRuns, "shrink", 20_000, "maximum number of `runs`")
-	f.StringVar(&flags.out, "out", "",
-		"write to `NAME`.scenario and NAME.html; \"-\" writes no files (default: next to FILE)")
+	f.IntVar(&flags.maxRuns, "shrink-runs", 20_000, "stop after this `number` of runs")
+	f.StringVar(&flags.save, "save", "",
+		"save the scenario to this `file`, and the report next to it; \"-\" writes no files")
 	f.BoolVar(&flags.quiet, "quiet", false, "do not show progress")
 	return cmd
 }
@@ -57,7 +58,7 @@ shrinks to the same result.`,
 // runShrink implements castaway fuzz shrink: it minimizes the failing scenario in file and prints the result.
 func runShrink(cmd *cobra.Command, file string, flags *shrinkFlags) error {
 	if flags.maxRuns < 1 {
-		return fmt.Errorf("--shrink: expected a positive number of runs, found %d", flags.maxRuns)
+		return fmt.Errorf("--shrink-runs: expected a positive number of runs, found %d", flags.maxRuns)
 	}
 	c, o, err := readFailingCase(file, cmd.InOrStdin())
 	if err != nil {
@@ -92,10 +93,10 @@ func runShrink(cmd *cobra.Command, file string, flags *shrinkFlags) error {
 // if no files should be written.
 func (f *shrinkFlags) outputBase(file string) string {
 	switch {
-	case f.out == "-" || (f.out == "" && file == "-"):
+	case f.save == "-" || (f.save == "" && file == "-"):
 		return ""
-	case f.out != "":
-		return strings.TrimSuffix(f.out, ".scenario")
+	case f.save != "":
+		return strings.TrimSuffix(f.save, ".scenario")
 	}
 	return strings.TrimSuffix(file, ".scenario") + "-shrunk"
 }

@@ -36,19 +36,27 @@ func newCheckCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "check [FILE…]",
 		Short: "Check a recorded history for linearizability",
-		Long: `Decide whether a recorded history is linearizable, and explain the verdict. A
-history contains the requests of all clients and their responses. It can be a file
-with JSON lines, Jepsen's EDN or a log of Jepsen, or a report directory of etcd's
-robustness tests. docs/test/histories.md describes these formats. Without FILE, or if it is
-"-", read the standard input.
+		Long: `Check whether a database gave its clients consistent responses. FILE is a
+history: a record of all requests and responses. The history is linearizable if
+each request appears to take effect at one instant between its call and its
+return. If it is not, the output names the operations that conflict.
 
-By default, a search stops after about 4 million steps (2 million for the model etcd),
-plus 64 per operation. Searches in parts of the history and porcupine then get steps
-of their own, so an undecided verdict can take half a minute. --timeout limits the total.
+FILE can hold JSON lines, Jepsen's EDN or a Jepsen log. It can also be a report
+directory of etcd's robustness tests. Without FILE, or with "-", the command
+reads the standard input.
+
+The checker searches for a valid order of the operations. If the search takes
+too many steps, the verdict is "undecided". That can take half a minute.
+
+Guide: docs/test/histories.md
 
 Exit status: 0 if every history is linearizable, 1 if one is not, 2 for invalid
-input, 3 if one is undecided. Errors begin with FILE:LINE.`,
-		Example: "  castaway check --model cas-register --report out.html history.edn",
+input, 3 if one is undecided.`,
+		Example: `  # Find a stale read.
+  castaway check examples/histories/stale.jsonl
+
+  # Check a history from Jepsen, and draw it.
+  castaway check --report out.html examples/histories/lost.edn`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 0 {
 				args = []string{"-"}
@@ -59,19 +67,20 @@ input, 3 if one is undecided. Errors begin with FILE:LINE.`,
 
 	f := cmd.Flags()
 	f.StringVar(&flags.model, "model", "",
-		"`name` of the model: "+strings.Join(modelNames(), ", ")+" (default: inferred from the history)")
+		"`name` of the data type that the clients used: "+strings.Join(modelNames(), ", ")+
+			" (default: inferred from the history)")
 	f.StringVar(&flags.checker, "checker", castawayChecker,
-		"`name` of the checker: castaway, or porcupine, whose --report is its own visualization")
+		"`name` of the checker: castaway, or porcupine for a second opinion")
 	f.StringArrayVar(&flags.initial, "initial", nil,
-		"initial `value`, such as 0, or KEY=VALUE for one key; \"observed\" infers it from responses (repeatable)")
+		"`value` before the first operation, or KEY=VALUE for one key, or \"observed\" to "+
+			"infer it from the responses; can be repeated")
 	f.StringVar(&flags.format, "format", "detect", "read this `format`: detect, jsonl, edn, jepsen-log, etcd-report")
-	f.DurationVar(&flags.timeout, "timeout", 0,
-		"stop after this `time`, such as 30s, with the result undecided (default: no limit)")
+	f.DurationVar(&flags.timeout, "timeout", 0, "give up after this `time`, such as 30s (default: no limit)")
 	f.Int64Var(&flags.steps, "steps", 0,
-		"stop a search after this `number` of steps; unlike --timeout, this is deterministic")
+		"give up a search after this `number` of steps; unlike --timeout, this gives the same verdict on every machine")
 	f.StringVar(&flags.report, "report", "", "also write the verdict and a picture of the history to this HTML `file`")
 	f.BoolVar(&flags.independent, "independent", false,
-		"each value is a pair [key value], as from Jepsen's independent generators")
+		"read each value as a pair [key value], as Jepsen's independent generators write it")
 	f.BoolVar(&flags.json, "json", false, "print each verdict as a JSON object")
 	f.BoolVar(&flags.quiet, "quiet", false, "do not show progress")
 	return cmd

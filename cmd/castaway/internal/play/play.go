@@ -50,11 +50,20 @@ func newPlayCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "play [FILE]",
 		Short: "Serve the playground and open it in a browser",
-		Long: `Serve the playground and open it in a browser. With FILE, it starts with this
-scenario; "-" reads the standard input. Other machines can't reach the playground,
-unless --addr allows it. Ctrl-C ends it.
+		Long: `Open the playground in your browser. There you can watch a simulated Raft
+cluster, break it, and take the lessons. The command serves it until Ctrl-C.
 
-Exit status: 0 if a signal ended it, 1 if it can't be served, 2 for invalid input.`,
+With FILE, the playground starts with that scenario. "-" reads the standard
+input.
+
+Guide: docs/learn/playground.md
+
+Exit status: 0 after Ctrl-C or SIGTERM, 1 if the playground can't be served, 2
+for invalid input.`,
+		Example: `  castaway play
+
+  # Watch a scenario.
+  castaway play examples/stale-read.scenario`,
 		Hidden: !HasPlayground(),
 		Args:   cli.ArgCount(0, 1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -76,7 +85,7 @@ Exit status: 0 if a signal ended it, 1 if it can't be served, 2 for invalid inpu
 		},
 	}
 
-	cmd.Flags().StringVar(&p.addr, "addr", "127.0.0.1", "listen on this `address`")
+	cmd.Flags().StringVar(&p.addr, "addr", "127.0.0.1", "listen on this `address`; 0.0.0.0 lets other machines connect")
 	cmd.Flags().Uint16Var(&p.port, "port", DefaultPort, "listen on this `port`; 0 selects a free one")
 	cmd.Flags().BoolVar(&p.noOpen, "no-open", false, "do not open a browser")
 	return cmd

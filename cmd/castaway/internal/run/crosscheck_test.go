@@ -90,7 +90,7 @@ func buildWithCheckerBugs(t *testing.T) string {
 // fuzzForDisagreement returns a scenario on which the checkers of binary disagree.
 func fuzzForDisagreement(t *testing.T, binary string) string {
 	out, err := exec.CommandContext(t.Context(), binary, "fuzz", "--json", "--quiet", "--jobs=1", "--seeds=300",
-		"--shrink=20", "--cross-check=1", "--profile=leases").Output()
+		"--shrink-runs=20", "--cross-check=1", "--profile=leases").Output()
 	var s struct {
 		campaign.Total
 		This struct{ Found []struct{ Scenario string } } `json:"this_call"`

@@ -47,12 +47,14 @@ func newDiffCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "diff LEFT RIGHT",
 		Short: "Print the first difference between the runs of two scenarios",
-		Long: `Run two scenarios up to the end of the shorter one, and print the first event on each
-side that differs.
+		Long: `Find out where a change to a scenario first affects its run. The command runs
+the scenario files LEFT and RIGHT, and prints the first event that differs. It
+stops at the end of the shorter run.
 
 Exit status: 0 if the runs are the same, 1 if not, 2 for invalid input.`,
-		Example: "  castaway diff --only responses examples/lease-reads.scenario " +
-			"examples/lease-reads-and-a-bad-clock.scenario",
+		Example: `  # Find the first response that a bad clock changes.
+  castaway diff --only responses examples/lease-reads.scenario \
+    examples/lease-reads-and-a-bad-clock.scenario`,
 		Args: cli.ArgCount(2, 2),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			filter, ok := eventFilters[filterName]

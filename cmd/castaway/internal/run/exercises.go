@@ -16,12 +16,18 @@ import (
 func newExercisesCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "exercises [NAME]",
-		Short: "List the compare-and-swap lessons and exercises, or print the task file of one",
-		Long: `List the compare-and-swap lessons and exercises of the playground. With a name,
-print that task file, which you can edit to make your own. castaway grade checks
-answers to either.`,
-		Example: `  castaway exercises counter > mine.task`,
-		Args:    cli.ArgCount(0, 1),
+		Short: "List the compare-and-swap exercises, or print one to edit",
+		Long: `List the playground's lessons and exercises on compare-and-swap.
+
+With NAME, print the task file that defines that exercise. Edit the file to make
+an exercise of your own, and check your students' answers with castaway grade.
+
+Guide: docs/teach/exercises.md`,
+		Example: `  castaway exercises
+
+  # Start your own exercise from an existing one.
+  castaway exercises counter > mine.task`,
+		Args: cli.ArgCount(0, 1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			text, err := formatExercises(args)
 			if err != nil {

@@ -35,24 +35,22 @@ type experimentFlags struct {
 
 func (e *experimentFlags) register(cmd *cobra.Command) {
 	f := cmd.Flags()
-	f.StringVar(&e.seed, "seed", "", "replace the scenario's seed by this `number`")
-	f.StringVar(&e.variant, "variant", "", "run only the variant with this `number`, from 1, or name")
-	f.StringVar(&e.plan.Count, "seeds", "", "run each variant with this `number` of seeds, and print a table")
-	f.StringVar(&e.plan.Budget, "for", "", "like --seeds, but start new seeds for this `time`")
-	f.StringVar(&e.plan.First, "first-seed", "", "begin with this `seed` instead of 1: a number, or random")
-	f.StringVar(&e.plan.Shard, "shard", "", "run only part `i/n` of the seeds, counting from 0")
-	f.IntVar(&e.jobs, "jobs", runtime.GOMAXPROCS(0), "`number` of parallel runs")
-	f.StringVar(&e.measure, "measure", "", "print only this `measure`: "+syntax.OneOf(experiment.MeasureNames[:]))
+	f.StringVar(&e.seed, "seed", "", "run once, with this `seed` instead of the scenario's")
+	f.StringVar(&e.variant, "variant", "", "run only this `variant` of the scenario: its name, or its number from 1")
+	f.StringVar(&e.plan.Count, "seeds", "", "run this `number` of seeds for each variant, and print statistics")
+	f.StringVar(&e.plan.Budget, "for", "", "keep starting new seeds for this `time`, such as 1m, and print statistics")
+	f.StringVar(&e.plan.First, "first-seed", "",
+		"start --seeds or --for at this `seed`: a number, or \"random\" (default 1)")
+	f.StringVar(&e.plan.Shard, "shard", "",
+		"split the seeds among n machines, and run part `i/n`, where 0/4 is the first of four")
+	f.IntVar(&e.jobs, "jobs", runtime.GOMAXPROCS(0), "`number` of seeds to run in parallel")
+	f.StringVar(&e.measure, "measure", "", "print only this `measurement`: "+syntax.OneOf(experiment.MeasureNames[:]))
 	f.BoolVar(&e.csv, "csv", false, "instead of tables, print a row of CSV for each run")
 }
 
 // parsePlan returns the seeds to run, or nil for a single run.
 func (e *experimentFlags) parsePlan(cmd *cobra.Command) (*seedtest.Plan, error) {
 	settings := e.plan.FromFlags("--", "first-seed")
-	if e.seed != "" {
-		settings = e.plan.FromFlags("--", "seed")
-		settings.First = e.seed
-	}
 	// The environment alone must not replace the seed of a saved failure.
 	if e.plan != (seedtest.Settings{}) {
 		settings = settings.OrEnvironment(os.Getenv)
@@ -66,8 +64,8 @@ func (e *experimentFlags) parsePlan(cmd *cobra.Command) (*seedtest.Plan, error) 
 	switch i := slices.IndexFunc(misplaced, cmd.Flags().Changed); {
 	case i >= 0:
 		return nil, fmt.Errorf("--%s %s", misplaced[i], reason)
-	case e.seed != "" && e.plan.First != "":
-		return nil, errors.New("--first-seed contradicts --seed: omit one")
+	case e.seed != "" && hasManySeeds:
+		return nil, errors.New("--seed selects one run: use --first-seed with --seeds or --for")
 	case e.measure != "" && (e.csv || cmd.Flags().Changed("json")):
 		return nil, errors.New("--measure applies only to text: omit it with --csv or --json")
 	case e.jobs < 1 || e.jobs > maxJobs:
@@ -156,7 +154,7 @@ func (e *experimentFlags) runExperiment(
 
 	interruption := context.Cause(cmd.Context())
 	if len(all[0].runs) == 0 {
-		cmd.PrintErrln("no seed has finished, so nothing was checked")
+		cmd.PrintErrln("no seed finished, so nothing was checked")
 		return cmp.Or(interruption, error(cli.ExitStatus(cli.StatusUndecided)))
 	}
 

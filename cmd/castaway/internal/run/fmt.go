@@ -19,15 +19,20 @@ func newFmtCommand() *cobra.Command {
 	var f formatter
 	cmd := &cobra.Command{
 		Use:   "fmt FILE…",
-		Short: "Print scenarios in canonical form",
-		Long: `Print scenarios in canonical form, with one space between words and one spelling for
-times and commands. Comments, blank lines and the order of lines are kept. If FILE
-is "-", read the standard input.
+		Short: "Format scenario files",
+		Long: `Format scenario files, as gofmt does for Go. The result has one space between
+words, and the standard spelling of times and commands. Comments, blank lines
+and the order of lines are kept. If FILE is "-", the command reads the standard
+input.
 
-Exit status: 0 if all files are valid, 1 if a file can't be written, 2 for invalid
-input. Errors begin with FILE:LINE:COLUMN.`,
-		Example: "  castaway fmt -w examples/*.scenario",
-		Args:    cli.ArgCount(1, -1),
+Exit status: 0 if all files are valid, 1 if a file can't be written, 2 for
+invalid input.`,
+		Example: `  # Print the formatted scenario.
+  castaway fmt examples/calm.scenario
+
+  # Format files in place.
+  castaway fmt -w examples/*.scenario`,
+		Args: cli.ArgCount(1, -1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			for _, name := range args {
 				if err := f.format(name, cmd.InOrStdin(), cmd.OutOrStdout()); err != nil {
@@ -37,7 +42,7 @@ input. Errors begin with FILE:LINE:COLUMN.`,
 			return nil
 		},
 	}
-	cmd.Flags().BoolVarP(&f.list, "list", "l", false, "only print the names of files that are not in canonical form")
+	cmd.Flags().BoolVarP(&f.list, "list", "l", false, "only print the names of the files that need formatting")
 	cmd.Flags().BoolVarP(&f.write, "write", "w", false, "write the result to the files instead of printing it")
 	return cmd
 }

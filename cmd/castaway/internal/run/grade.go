@@ -26,39 +26,41 @@ func newGradeCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "grade LESSON SUBMISSION…",
 		Short: "Grade students' submissions for a lesson",
-		Long: `Replay the runs that students submit, and print as CSV how many goals each one
-reaches. LESSON is a lesson's number or name, or a scenario with goals.
+		Long: `Grade homework from the playground. The command checks what each student handed
+in, and prints CSV with a row per student. The column "goals" counts the goals
+that the student reached, and "reason" says what is missing.
 
-SUBMISSION is a file with a link or a scenario, or a directory with a file or folder
-for each student. Its name is the student's ID, whatever the file says. If a student
-hands in several runs, the best one counts. A single .csv file is a table
-with a row for each student, and the ID in the column "id" or else in the first one.
+LESSON is the assignment. It is one of these:
 
-A lesson has one goal: a client is harmed or unserved, and would not be with the
-lesson's rule. Any attack counts. It is replayed on the lesson's own cluster, and
-followed by reads at every member.
+  The number or name of a Raft lesson
+      Students submit a link or a scenario. The goal is a run in which a client
+      gets a wrong response or none, and which the lesson's rule would fix.
+  A scenario file with goals
+      Students submit a link or a scenario. They must not change the members,
+      rules, bug, seed, clients or goals.
+  A name from castaway exercises, or a .task file
+      Students submit the answer that they download from the exercise's page.
+      The answer must be correct for every order of the clients' requests.
+  "rules", for the page Write Figure 2
+      Students submit the page's link, or "rule" statements. Each rule that
+      agrees with the Raft paper is a goal. To assign only some of the rules,
+      list them: rules:up-to-date,quorum.
 
-For a scenario with goals, a run is rejected if its members, rules, bug, seed,
-clients or goals differ. A violation counts only if the same actions do no harm
-without the bug. The column "reason" says what is missing.
+SUBMISSION is one student's file, or a directory with a file or folder for each
+student. The name of that file or folder is the student's ID. If a student hands
+in several runs, the best one counts. You can also pass a single .csv file with
+a row per student, and the ID in the column "id" or else in the first column.
 
-With --seed-from-id, each student gets a different seed, derived from the ID. To
-create the students' links, first run the command with --links and their IDs. This
-does not prevent copying: the same actions often work with another seed.
+Guide: docs/teach/homework.md
 
-LESSON can also be the name of a compare-and-swap lesson or exercise, or a .task
-file. A submission is then the answer that its page offers for download. It reaches
-the one goal if every schedule holds. See castaway exercises.
+Exit status: 0 if everything was graded, 1 if the results can't be written, 2
+for invalid input.`,
+		Example: `  # Grade lesson 7.
+  castaway grade 7 submissions/ > results.csv
 
-LESSON can also be "rules" for the page Write Figure 2, or some of its blanks, as in
-rules:up-to-date,quorum. A submission is then the page's link, or "rule" statements.
-Each answer that agrees with the paper reaches a goal.
-
-Exit status: 0 if everything was graded, 1 if the results can't be written, 2 for
-invalid input.`,
-		Example: `  castaway grade 7 submissions/ > results.csv
-  castaway grade leader answers/ > results.csv
-  castaway grade 7 --seed-from-id --links --base https://example.org/lessons.html anna ben`,
+  # Give each student a link with a seed of their own, and grade with those seeds.
+  castaway grade 7 --seed-from-id --links --base https://example.org/lessons.html anna ben
+  castaway grade 7 --seed-from-id submissions/ > results.csv`,
 		Args: cli.ArgCount(2, -1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			err := g.open(args[0], cmd.ErrOrStderr())
@@ -81,10 +83,11 @@ invalid input.`,
 			return cli.Failure(errors.Join(g.table.Error(), out.Flush()))
 		},
 	}
-	cmd.Flags().BoolVar(&g.seedFromID, "seed-from-id", false, "derive each student's seed from the ID")
+	cmd.Flags().BoolVar(&g.seedFromID, "seed-from-id", false,
+		"derive each student's seed from their ID; a copied solution may still work with another seed")
 	cmd.Flags().BoolVar(&g.links, "links", false, "instead of grading, print the lesson's link for each given ID")
 	cmd.Flags().StringVar(&g.base, "base", "",
-		"put this `address` before links, such as https://example.org/lessons.html")
+		"`URL` that the links begin with, such as https://example.org/lessons.html")
 	return cmd
 }
 

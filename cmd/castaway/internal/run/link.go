@@ -18,11 +18,12 @@ func newLinkCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "link FILE",
 		Short: "Print a link to a scenario",
-		Long: `Run a scenario and print a link to it, in the form of a URL fragment. The link
-contains the compressed scenario, the version of castaway, and hashes of the run.
-Open it in the playground or with castaway open. If FILE is "-", read the standard
-input.`,
-		Example: "  castaway link --base http://localhost:8473/ examples/cas-counter.scenario",
+		Long: `Make a link with which others can replay a scenario, in the playground or with
+castaway open. The link contains the whole scenario, so nothing is uploaded.
+
+Without --base, the command prints only the part of the link that begins with
+"#". If FILE is "-", it reads the standard input.`,
+		Example: `  castaway link --base http://localhost:8473/ examples/cas-counter.scenario`,
 		Args:    cli.ArgCount(1, 1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			s, err := cli.ReadScenario(args[0], cmd.InOrStdin())
@@ -43,7 +44,7 @@ input.`,
 			return cli.Failure(err)
 		},
 	}
-	cmd.Flags().StringVar(&base, "base", "", "put this `address` before the link, such as http://localhost:8473/")
+	cmd.Flags().StringVar(&base, "base", "", "`URL` of the playground, such as http://localhost:8473/")
 	return cmd
 }
 
@@ -54,15 +55,20 @@ func newOpenCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "open LINK",
 		Short: "Run the scenario in a link",
-		Long: `Run the scenario in a link as castaway run does. Then compare the run with the hashes
-in the link, to find out whether it is the same as in the version that made the
-link. LINK is a URL, or just its fragment. If it is "-", read it from
-the standard input.
+		Long: `Replay a link from the playground or from castaway link in the terminal. The
+output is that of castaway run. It also says whether you got the same run as the
+link's author, who may have used another version of Castaway.
 
-Exit status: 0 if all expectations, the verdict and the hashes agree, 1 if not, 2 for
+LINK is a URL, or only its part that begins with "#". Put it in quotes. If LINK
+is "-", the command reads it from the standard input.
+
+Exit status: 0 if the run is the same and passes its checks, 1 if not, 2 for
 invalid input.`,
-		Example: "  castaway open \"$(castaway link examples/cas-counter.scenario)\"",
-		Args:    cli.ArgCount(1, 1),
+		Example: `  castaway open "$(castaway link examples/cas-counter.scenario)"
+
+  # Turn a link back into a scenario.
+  castaway link examples/cas-counter.scenario | castaway open --text -`,
+		Args: cli.ArgCount(1, 1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			l, err := parseLink(args[0], cmd.InOrStdin())
 			if err != nil {

@@ -42,20 +42,31 @@ func newRunCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "run FILE",
 		Short: "Run a scenario and check its history",
-		Long: `Run a scenario: a text file that describes a cluster, its clients and its faults
-(see castaway help scenario). Print the important events, such as elections, faults and
-responses. Then print the results of the scenario's expectations, the verdict on the
-clients' history, and the hash of all events. If FILE is "-", read the standard
-input.
+		Long: `Simulate a cluster, and check that it behaves correctly. FILE is a scenario: a
+text file that describes the cluster, its clients and its faults. See castaway
+help scenario. If FILE is "-", the command reads the standard input.
 
-With --seeds or --for, run and check each variant of the scenario with many seeds.
-Print the failing seeds, and the percentiles of what was measured from the first mark
-on. A ">" marks a lower bound: some runs ended too early to tell. Ctrl-C prints the
-seeds that have finished.
+The output lists elections, faults and responses, and the result of each
+"expect" line. The verdict says whether the responses were linearizable, which
+means that a single server could have given them. The hash at the end identifies
+the run.
+
+A seed is a number that determines all random choices of a run. With --seeds or
+--for, the command runs many seeds, and prints those that failed. It also prints
+statistics, such as the time without a leader, measured from the scenario's
+first "mark" on. A value with ">" is a lower bound, because some runs ended too
+early. Ctrl-C prints the results so far.
+
+Guide to many runs: docs/test/experiments.md
 
 Exit status: 0 if all expectations and the verdict hold, 1 if not, 2 for invalid
-input. Errors begin with FILE:LINE:COLUMN.`,
+input.`,
 		Example: `  castaway run examples/cas-counter.scenario
+
+  # Try another seed, and draw the run.
+  castaway run examples/cas-counter.scenario --seed 7 --report run.html
+
+  # Compare election timeouts over 100 seeds.
   castaway run examples/timeouts.scenario --seeds 100 --measure no-leader`,
 		Args: cli.ArgCount(1, 1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -86,7 +97,8 @@ input. Errors begin with FILE:LINE:COLUMN.`,
 	}
 	cmd.Flags().StringVar(&reportPath, "report", "", "also write a report with diagrams to this HTML `file`")
 	cmd.Flags().BoolVar(&asJSON, "json", false, "print all events and the history as JSON lines")
-	cmd.Flags().BoolVar(&clones, "clones", false, "also check that cloning the simulation does not change the run")
+	cmd.Flags().BoolVar(&clones, "clones", false,
+		"test the simulator itself: check that a copy of the simulation continues in the same way")
 	flags.register(cmd)
 	return cmd
 }

@@ -23,13 +23,17 @@ func newRepairCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "repair DIR",
 		Short: "Repair the data directory of a stopped server",
-		Long: `Roll a damaged data directory back to its last intact state, so that castaway serve
-can start again. The command shows what would be lost and asks for confirmation
-before it changes anything. The damaged files are moved to DIR/damaged-N unchanged.
-Run it as the server's user. If it fails or is interrupted, run it again.
+		Long: `Repair a data directory that castaway serve refuses because it is damaged. The
+repair rolls the directory back to its last intact state, so later writes are
+lost. The command first shows what would be lost, and asks for confirmation. It
+keeps the damaged files in DIR/damaged-N.
+
+Run it as the user that runs the server. If it fails or is interrupted, run it
+again.
 
 Exit status: 0 if the directory is now intact, 1 if not.`,
-		Args: cobra.ExactArgs(1),
+		Example: `  castaway repair default.castaway`,
+		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := repair(args[0], yes, cmd.InOrStdin(), cmd.OutOrStdout()); err != nil {
 				return cli.Failure(fmt.Errorf("castaway repair: %w", err))
@@ -122,11 +126,14 @@ func newVerifyCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "verify DIR",
 		Short: "Check the data directory of a stopped server",
-		Long: `Read a data directory as castaway serve does at startup, and print a summary of its
-contents or the location of the damage. Nothing is modified.
+		Long: `Check whether a data directory of castaway serve is intact, for example after a
+disk error. Stop the server first. The command prints a summary of the contents,
+or the location of the damage. It changes nothing. To fix damage, see castaway
+repair.
 
 Exit status: 0 if all acknowledged writes can be read, 1 if not.`,
-		Args: cobra.ExactArgs(1),
+		Example: `  castaway verify default.castaway`,
+		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			r, err := server.Verify(args[0])
 			if err != nil {

@@ -37,15 +37,24 @@ func newRestoreCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "restore FILE",
 		Short: "Create a data directory from an etcd or castaway snapshot",
-		Long: `Create a data directory for castaway serve from the output of etcdctl snapshot save,
-or of exportSnapshot in JavaScript. Keys, revisions, leases, users, roles and the history
-since the last compaction are kept. The directory must be empty or not exist.
-Run it as the server's user. If it fails or is interrupted, run it again.
+		Long: `Restore a backup, or move data from etcd to Castaway. FILE is a snapshot from
+etcdctl snapshot save, or from exportSnapshot in JavaScript. The command turns
+it into a data directory for castaway serve. Keys, revisions, leases, users,
+roles and the history since the last compaction are kept.
 
-Exit status: 0 if the directory is ready, 1 if it can't be written, 2 for invalid
-input.`,
-		Example: "  etcdctl snapshot save backup.db\n  castaway restore backup.db\n  castaway serve",
-		Args:    cli.ArgCount(1, 1),
+The directory must be empty or not exist. Run the command as the user that runs
+the server. If it fails or is interrupted, run it again.
+
+Guide: docs/serve/migrate.md
+
+Exit status: 0 if the directory is ready, 1 if it can't be written, 2 for
+invalid input.`,
+		Example: `  etcdctl snapshot save backup.db
+  castaway restore backup.db --data-dir data
+
+  # Stop the old server, and start the new one.
+  castaway serve --data-dir data`,
+		Args: cli.ArgCount(1, 1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := o.restore(args[0], cmd.OutOrStdout()); err != nil {
 				return fmt.Errorf("castaway restore: %w", err)
@@ -56,13 +65,14 @@ input.`,
 
 	f := cmd.Flags()
 	f.StringVar(&o.dataDir, "data-dir", cmp.Or(os.Getenv("ETCD_DATA_DIR"), "default.castaway"),
-		"`directory` to create; also ETCD_DATA_DIR")
+		"data `directory` to create; ETCD_DATA_DIR sets the default")
 	f.BoolVar(&o.DropAuth, "drop-auth", false,
 		"turn authentication off, for example to replace a lost root password; users and roles are kept")
 	f.BoolVar(&o.NoChecksum, "skip-hash-check", false,
 		"accept a file without a checksum, such as member/snap/db of a stopped etcd")
 	f.Uint64Var(&o.bump, "bump-revision", 0,
-		"raise the revision by this `number` and compact, so that clients that have seen later writes read again")
+		"add this `number` to the revision and compact, so that clients reload what "+
+			"they cached after the snapshot was taken")
 	return cmd
 }
 

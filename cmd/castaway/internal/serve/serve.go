@@ -28,14 +28,24 @@ func newServeCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "serve",
 		Short: "Serve etcd's API from a single durable node",
-		Long: `Serve etcd's API to etcdctl, clientv3 and other etcd clients. The server is a
-cluster of one member, which keeps its data in --data-dir.
+		Long: `Run a key-value server in place of a single etcd member. etcdctl, clientv3 and
+other etcd clients can connect to it. The server keeps its data in --data-dir,
+and does not replicate it.
 
-The flags are etcd's. Each can also be set by etcd's environment variable
-(ETCD_DATA_DIR for --data-dir), or in a --config-file. Those not listed here are
-ignored with a warning if that is harmless, and otherwise refused: see --list-flags.
+The flags have etcd's names. You can also set them in a --config-file, or with
+etcd's environment variables, such as ETCD_DATA_DIR for --data-dir. An etcd flag
+that is not listed below is ignored with a warning if that is safe. Otherwise
+the server refuses to start. --list-flags shows which flags are which.
 
-Exit status: 0 after SIGINT or SIGTERM, 1 if it can't serve, 2 for invalid input.`,
+Guide: docs/serve/serve.md
+
+Exit status: 0 after Ctrl-C or SIGTERM, 1 if the server fails, 2 for invalid
+input.`,
+		Example: `  # Serve at 127.0.0.1:2379, and keep the data in ./data.
+  castaway serve --data-dir data
+
+  # Start a temporary server on another port.
+  castaway serve --memory --listen-client-urls http://127.0.0.1:12379`,
 		DisableFlagParsing: true, // see parseCommandLine
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := runServe(cmd, args); err != nil {

@@ -192,8 +192,8 @@ func TestServeIgnoredFlags(t *testing.T) {
 	want := []string{
 		"--max-wals has no effect: files are removed as soon as a newer snapshot replaces them",
 		"--snapshot-count has no effect: the size of the log decides when a snapshot is written",
-		"--pre-vote has no effect: a single member always leads",
-		"--heartbeat-interval has no effect: a single member always leads",
+		"--pre-vote has no effect: a single member is always the leader",
+		"--heartbeat-interval has no effect: a single member is always the leader",
 		"--strict-reconfig-check has no effect: a single member has no peers",
 	}
 	if !slices.Equal(s.warnings, want) {

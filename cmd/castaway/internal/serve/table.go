@@ -27,7 +27,7 @@ func (o *serveOptions) memberSettings() []*setting {
 		action("list-flags", &o.listFlags, "print how each of etcd's flags is treated, and exit"),
 		implement("name", &c.Name, "`name` of the member"),
 		implement("data-dir", &c.Dir, "data `directory` (default NAME.castaway)"),
-		implement("wal-dir", &o.walDir, "`directory` within --data-dir; it stays unused"),
+		implement("wal-dir", &o.walDir, "unused, but accepted if this `directory` is inside --data-dir"),
 		implement("advertise-client-urls", &c.AdvertiseURLs,
 			"`URLs` to advertise to clients (default --listen-client-urls)"),
 		implement("initial-advertise-peer-urls", &c.PeerURLs, "peer `URLs` for the member list; nothing listens there"),
@@ -69,7 +69,7 @@ func (o *serveOptions) securitySettings() []*setting {
 		implement("record", &c.Record, "write all requests and responses to this `file`, which castaway check reads"),
 		implement("listen-client-urls", &c.ClientURLs,
 			"`URLs` to serve clients at: http, https, unix or unixs"),
-		implement("listen-client-http-urls", &c.HTTPURLs, "`URLs` to serve HTTP at, apart from gRPC"),
+		implement("listen-client-http-urls", &c.HTTPURLs, "separate `URLs` for HTTP requests, as opposed to gRPC"),
 		implement("listen-metrics-urls", &c.MetricsURLs,
 			"more `URLs` to serve /metrics and the health checks at"),
 		implement("cors", &c.Origins, "`origins` whose pages may use the server in a browser; * means all").
@@ -82,12 +82,14 @@ func (o *serveOptions) securitySettings() []*setting {
 		implement("enable-v2", &c.V2, "serve etcd's old v2 API too, on the same keys"),
 		implement("cert-file", &t.CertFile, "`file` with the server's certificate; reloaded when it changes").
 			inFile(section + "cert-file"),
-		implement("key-file", &t.KeyFile, "`file` with the key of the certificate").inFile(section + "key-file"),
+		implement("key-file", &t.KeyFile, "`file` with the private key for --cert-file").inFile(section + "key-file"),
 		implement("auto-tls", &t.Auto, "generate a self-signed certificate at startup").inFile(section + "auto-tls"),
-		implement("self-signed-cert-validity", &o.validityYears, "`years` for which that certificate is valid"),
-		implement("trusted-ca-file", &t.CAFile, "`file` with the authorities from which clients need a certificate").
+		implement("self-signed-cert-validity", &o.validityYears,
+			"`years` for which the certificate of --auto-tls is valid"),
+		implement("trusted-ca-file", &t.CAFile, "require a client certificate that is signed by a CA in this `file`").
 			inFile(section + "trusted-ca-file"),
-		implement("client-cert-auth", &t.ClientCertAuth, "accept only clients with a certificate; it names the user").
+		implement("client-cert-auth", &t.ClientCertAuth,
+			"require a client certificate, and use its common name as the user").
 			inFile(section + "client-cert-auth"),
 		implement("client-crl-file", &t.CRLFile, "`file` with revoked certificates; reloaded when it changes"),
 		implement("client-cert-allowed-hostname", &t.AllowedHostnames,
@@ -158,7 +160,7 @@ func ignoredSettings() []*setting {
 			text("discovery-cacert").inFile(discovery+"secure.cacert"),
 			text("discovery-user").inFile(discovery+"auth.username"),
 			text("discovery-password").inFile(discovery+"auth.password")),
-		ignore("a single member always leads",
+		ignore("a single member is always the leader",
 			number("heartbeat-interval"), toggle("pre-vote"), toggle("initial-election-tick-advance")),
 		ignore("the size of the log decides when a snapshot is written", number("snapshot-count")),
 		ignore("files are removed as soon as a newer snapshot replaces them",
@@ -179,7 +181,7 @@ func ignoredSettings() []*setting {
 		ignore("the log goes to standard error",
 			text("logger"), text("log-outputs"), text("log-output"),
 			toggle("enable-log-rotation"), text("log-rotation-config-json")),
-		ignore("--log-level has replaced it", toggle("debug"), text("log-package-levels")),
+		ignore("--log-level replaced it", toggle("debug"), text("log-package-levels")),
 		ignore("slow disk syncs are logged, but not slow requests",
 			duration("warning-apply-duration").experimental(),
 			duration("warning-unary-request-duration").experimental()),

@@ -97,7 +97,7 @@ var programs = map[string]struct {
 		startCluster()
 		var mu sync.Mutex
 		retry(mu.Lock)
-	}, `has not ended after 3m0s.*holds that mutex.*--- FAIL`},
+	}, `did not end within 3m0s.*holds that mutex.*--- FAIL`},
 	"calls pile up": {func(*testing.T) {
 		var mu sync.Mutex
 		mu.Lock()
@@ -105,7 +105,7 @@ var programs = map[string]struct {
 			go mu.Lock()
 		}
 		retry(mu.Lock)
-	}, `has not ended after 10s.*holds that mutex.*--- FAIL`},
+	}, `did not end within 10s.*holds that mutex.*--- FAIL`},
 	"does not repeat": {func(t *testing.T) {
 		time.Sleep(time.Duration(os.Getpid()))
 		t.Fail()
@@ -152,7 +152,7 @@ func TestUnfinishedRuns(t *testing.T) {
 
 	wants := map[string]string{
 		"polls":             `no verdict.*slowed down.*Warning: course_test.go`,
-		"fails and polls":   `has not ended after.*no agreement.*To repeat it`,
+		"fails and polls":   `did not end within.*no agreement.*To repeat it`,
 		"stalls with turns": `schedules were not explored.*--- PASS`,
 	}
 	if runtime.GOOS != "windows" { // it has no signals

@@ -37,7 +37,7 @@ function defaultWasm(): URL {
  * It throws NoStorageError, NoSpaceError, DamagedError or UnavailableError.
  */
 export async function open(name?: string, options: BrowserOptions = {}): Promise<Store> {
-  checkFields("options", options, ["durability", "quota", "history", "allowUnlocked", "wasm", "worker"]);
+  checkFields("options", options, ["noSync", "quota", "history", "allowUnlocked", "wasm", "worker"]);
   const { wasm = defaultWasm(), worker = defaultWorker, ...rest } = options;
   const settings = nodeOptions("", rest);
   const module = async () => (wasm instanceof WebAssembly.Module ? wasm : loadModule(wasm));

@@ -36,7 +36,7 @@ export class Escapes {
     const [host] = IN_PROCESS_HOST.exec(`${hostname}`) ?? [];
     if (!host) return;
     this.bypass ??= new Error(
-      `castaway/test: a client has looked up ${host} in DNS, but can reach it only through the grpcOptions of ` +
+      `castaway/test: a client looked up ${host} in DNS, but can reach it only through the grpcOptions of ` +
         "options(). etcd3 ignores those if it has the option auth: omit that, or use startCluster({ port: 0 })",
     );
   }

@@ -35,7 +35,7 @@ export async function startNode(options: NodeOptions = {}): Promise<Server> {
  * now, real or fake. By default, it has no random faults.
  */
 export async function startCluster(options: ClusterOptions = {}): Promise<Cluster> {
-  checkKeys(options, ["members", "seed", "faults", "with", "without", "port"]);
+  checkKeys(options, ["members", "seed", "randomFaults", "with", "without", "port"]);
   const config = clusterConfig(options, checkInteger("seed", options.seed ?? 0, 0));
   return new Cluster(await Engine.start(globalClock(), config.seed), config.seed).start(config, options.port);
 }

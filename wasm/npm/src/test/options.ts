@@ -5,7 +5,7 @@ export interface FaultOptions {
   /** The number of members, from 1 to 9. The default is 3. */
   members?: number;
   /** Whether to inject the seed's random faults, until waitForFaults or endFaults. */
-  faults?: boolean;
+  randomFaults?: boolean;
   /** Kinds of random faults that the program need not survive, such as "compaction". */
   without?: string[];
   /** Further kinds of random faults: "key-deletion", "restore", "wipe", "replacement" or "overload". */
@@ -33,7 +33,7 @@ export function checkKeys<T extends object>(options: T, keys: (keyof T & string)
 
 /** Returns the configuration for a seed. The engine checks the rest of it. */
 export function clusterConfig(
-  { members = 3, faults = false, with: further = [], without = [] }: FaultOptions,
+  { members = 3, randomFaults = false, with: further = [], without = [] }: FaultOptions,
   seed: number,
 ): ClusterConfig {
   const kinds = { with: further, without };
@@ -41,5 +41,5 @@ export function clusterConfig(
     if (!Array.isArray(list))
       throw new TypeError(`castaway/test: ${name}: expected an array of kinds of faults`);
   }
-  return { members: checkInteger("members", members, 1, 9), seed, faults: Boolean(faults), ...kinds };
+  return { members: checkInteger("members", members, 1, 9), seed, faults: Boolean(randomFaults), ...kinds };
 }

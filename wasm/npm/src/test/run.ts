@@ -76,7 +76,7 @@ const withinSeed = new AsyncLocalStorage<VirtualTime>();
  * Calls `test` with a new cluster for each seed, in virtual time and with the random faults of that seed, and then
  * checks the cluster. It rejects with a SeedError for the first seed that fails, with as few faults as cause the same
  * failure. It also rejects if nothing was tested: if each seed sends no request, ends before its first fault, or lacks
- * a fault of the test's choice. For a test without faults, pass `{ faults: false }`.
+ * a fault of the test's choice. For a test without faults, pass `{ randomFaults: false }`.
  *
  * While a seed runs, the global timers, Date, performance.now and Math.random are its own. Timers that the test leaves
  * behind never fire, so it need not close its clients, and an assertion on a request that it does not await never runs.
@@ -95,7 +95,7 @@ export function run(test: Test, options: RunOptions = {}): Promise<RunResult> {
 async function runSeeds(test: Test, options: RunOptions): Promise<RunResult> {
   if (typeof test !== "function")
     throw new TypeError("castaway/test: run: expected a function, and then the options");
-  checkKeys(options, ["seeds", "seed", "members", "faults", "with", "without", "timeout", "signal"]);
+  checkKeys(options, ["seeds", "seed", "members", "randomFaults", "with", "without", "timeout", "signal"]);
   const seed = integerInEnvironment("CASTAWAY_SEED") ?? options.seed;
   const first = { seed: checkInteger("seed", seed ?? 0, 0), only: process.env.CASTAWAY_FAULTS ?? "" };
   const count = checkInteger("seeds", options.seeds ?? 20, 1);
@@ -169,7 +169,8 @@ async function runSeed(
   { seed, only }: Trial,
 ): Promise<SeedRun> {
   if (timeout !== undefined) checkInteger("timeout", timeout, 1);
-  const config = { ...clusterConfig({ ...options, faults: options.faults ?? true }, seed), only };
+  const randomFaults = options.randomFaults ?? true;
+  const config = { ...clusterConfig({ ...options, randomFaults }, seed), only };
   signal?.throwIfAborted();
   const time = new VirtualTime(seed);
   const escapes = new Escapes(() => withinSeed.getStore() === time);
@@ -206,7 +207,7 @@ async function runSeed(
     const report = await time.finish(cluster.report());
     if (!hasEnded) {
       const seconds = timeout ? timeout / 1000 : Math.round(time.now() / 1000);
-      const text = `the test has not ended after ${seconds} s of virtual time (the option timeout).`;
+      const text = `the test did not end within ${seconds} s of virtual time (the option timeout).`;
       const details = `Calls in flight: ${calls || "none"}${escapes.realTimer}`;
       return { report, failure: { outcome: "hung", text: `${text}\n${details}` } };
     }

@@ -175,7 +175,7 @@ export class Cluster extends Server {
       let timer: ReturnType<typeof setTimeout> | undefined;
       const timeout = new Promise((_, reject) => {
         timer = setTimeout(
-          () => reject(new Error("castaway/test: eventually: the check has timed out")),
+          () => reject(new Error("castaway/test: eventually: the check timed out")),
           10_000,
         );
       });

@@ -235,11 +235,11 @@ describe("several tabs", () => {
 
   test("a tab joins only an owner with the same options", async () => {
     const [a, b] = [await tab(), await tab()];
-    await openStore(a, "relaxed", { durability: "relaxed" });
-    expect(await b.evaluate(() => errorOf(castaway.open("relaxed")))).toMatch(/another tab .* "relaxed"/);
-    const options = { durability: "relaxed", history: 5 } as const;
+    await openStore(a, "relaxed", { noSync: true });
+    expect(await b.evaluate(() => errorOf(castaway.open("relaxed")))).toMatch(/another tab .*noSync: true/);
+    const options = { noSync: true, history: 5 } as const;
     expect(await b.evaluate((o) => errorOf(castaway.open("relaxed", o)), options)).toMatch(/history: 10000/);
-    await openStore(b, "relaxed", { durability: "relaxed" });
+    await openStore(b, "relaxed", { noSync: true });
   });
 
   // Only Chromium lets a test pause a worker or freeze a tab.

@@ -33,7 +33,7 @@ beforeEach(() => {
 
 afterEach(() => void vi.unstubAllEnvs());
 
-const once: RunOptions = { seeds: 1, faults: false };
+const once: RunOptions = { seeds: 1, randomFaults: false };
 
 async function failure(test: (cluster: Cluster) => unknown, options = once): Promise<SeedError> {
   const error = await run(test, options).catch((error) => error);
@@ -61,7 +61,7 @@ test("a seed has the same hash each time, although the program leaves everything
 
 test("the environment selects a shard, the first seed and the time", async () => {
   const program = async (cluster: Cluster) => void (await new Etcd3(cluster.options()).put("a").value(""));
-  const hashes = async () => [...(await run(program, { seeds: 4, faults: false })).hashes];
+  const hashes = async () => [...(await run(program, { seeds: 4, randomFaults: false })).hashes];
   vi.stubEnv("CASTAWAY_FIRST_SEED", "20000000000");
   const whole = await hashes();
   expect(whole.map(([seed]) => seed - 20000000000)).toEqual([0, 1, 2, 3]);
@@ -184,7 +184,7 @@ test("the reliable client works during faults, and eventually waits for a check"
     await cluster.eventually(20_000, async () => expect(await reliable.get("b")).toBe("done"));
 
     await expect(cluster.eventually(1000, () => expect(1).toBe(2))).rejects.toThrow("expected 1 to be 2");
-    await expect(cluster.eventually(1000, () => new Promise(() => {}))).rejects.toThrow("has timed out");
+    await expect(cluster.eventually(1000, () => new Promise(() => {}))).rejects.toThrow("check timed out");
   }, once);
 });
 
@@ -287,7 +287,7 @@ test("it fails if no seed has had a fault, unless none is wanted", async () => {
   const get = (cluster: Cluster) => new Etcd3(cluster.options()).get("a");
   const warn = vi.spyOn(console, "warn").mockImplementation(() => {});
   await expect(run((cluster) => cluster.do("heal").then(() => get(cluster)), { seeds: 1 })).rejects.toThrow(
-    /nothing was tested: .*no fault has met/,
+    /nothing was tested: .*no fault affected/,
   );
   await run(get, once);
   await run((cluster) => cluster.do("disk S1 slow 2").then(() => get(cluster)), { seeds: 1 });
@@ -299,7 +299,7 @@ test("it fails if no seed has had a fault, unless none is wanted", async () => {
 
 test("the requests of faults are not those of a client", async () => {
   const program = (cluster: Cluster) => cluster.do("compact").then(() => cluster.expireLease("1"));
-  await expect(run(program, once)).rejects.toThrow("no client has sent a request");
+  await expect(run(program, once)).rejects.toThrow("no client sent a request");
 });
 
 test("a chosen fault that is skipped causes a warning, and the seed is untested if it never happens", async () => {
@@ -375,7 +375,7 @@ test("a client that bypasses the channel gets an explanation", async () => {
   const auth = { username: "a", password: "b" };
   const program = (cluster: Cluster) => new Etcd3({ ...cluster.options(), auth }).get("a");
   await expect(run(program, once)).rejects.toThrow(
-    /^castaway.test: a client has looked up .* the option auth/,
+    /^castaway.test: a client looked up .* the option auth/,
   );
 });
 
@@ -435,7 +435,7 @@ test("instances are collected, and the process exits although a server was not c
     };
     const use = (server) => (clients.push(new Etcd3(server.options())), clients.at(-1).put("a").value("1"));
     await run(async (cluster) => { await use(cluster); await clients.at(-1).watch().key("a").create(); },
-      { seeds: 2, faults: false });
+      { seeds: 2, randomFaults: false });
     const node = await startNode();
     await use(node);
     await node.close();

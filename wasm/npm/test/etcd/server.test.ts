@@ -115,7 +115,7 @@ describe("a cluster", () => {
   test("has the same hash for the same seed under fake timers", async () => {
     const hash = async (seed: number) => {
       vi.useFakeTimers();
-      const cluster = await closing(startCluster({ seed, faults: true }));
+      const cluster = await closing(startCluster({ seed, randomFaults: true }));
       const etcd = connect({ ...cluster.options(), hosts: cluster.endpoints.slice(0, 1) });
       for (let i = 0; i < 20; i++) {
         etcd.put("a").value(i).exec().catch(String);

@@ -147,7 +147,7 @@ test("an open store waits for a free file descriptor, but not forever", () => {
 });
 
 test("writes keep their order when large ones must wait, and reads overtake them", async () => {
-  const db = await open(project.path("ordered"), { durability: "relaxed" });
+  const db = await open(project.path("ordered"), { noSync: true });
   const large = new Uint8Array(1 << 20);
   const writes = await Promise.all(
     Array.from({ length: 90 }, (_, i) => db.put("k", i % 2 ? "small" : large)),

@@ -57,10 +57,10 @@ test("a directory can be opened while it is being closed", async () => {
 test("all openers must have the same options", async () => {
   const dir = project.path("options");
   const db = await open(dir);
-  for (const options of [{ quota: 1000 }, { history: 10_000 }, { durability: "relaxed" }] as const) {
+  for (const options of [{ quota: 1000 }, { history: 10_000 }, { noSync: true }] as const) {
     await expect(open(dir, options)).rejects.toThrow("with other options");
   }
-  await (await open(dir, { durability: "strict", allowUnlocked: true })).close();
+  await (await open(dir, { noSync: false, allowUnlocked: true })).close();
   await db.close();
   await (await open(dir, { quota: 1000 })).close();
 });

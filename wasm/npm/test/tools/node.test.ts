@@ -79,7 +79,7 @@ test("ES modules under Jest get virtual time from --setupFiles", () => {
       await sleep(60_000);
       throw new Error(\`slept for \${Date.now() - start} ms\`);
     }
-    test("sleep", () => expect(run(program, { seed: 0, faults: false })).rejects.toThrow("for 60000 ms"), 600_000);`,
+    test("sleep", () => expect(run(program, { seed: 0, randomFaults: false })).rejects.toThrow("for 60000 ms"), 600_000);`,
   );
   const jest = path.join(repository, "wasm/npm/node_modules/.bin/jest");
   const output = project.run(

@@ -106,7 +106,7 @@ async function failAfterExpiry(cluster) {
 
 if (environment === "node") {
   test("run has virtual time, and reports a failure", async () => {
-    const error = await run(failAfterExpiry, { seed: 0, faults: false }).catch((error) => error);
+    const error = await run(failAfterExpiry, { seed: 0, randomFaults: false }).catch((error) => error);
     expect(error).toBeInstanceOf(SeedError);
     expect(error.cause.message).toBe("null in 2000");
   });
