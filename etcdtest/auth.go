@@ -17,10 +17,12 @@ import (
 	"github.com/castaway-kv/castaway/server/api"
 )
 
-// AddUser enables authentication, and adds a user with a role of the same name, which may read and write the keys with
-// the given prefixes. The user "root" may do everything, such as managing other users with clientv3.
+// AddUser enables authentication, and adds a user who may read and write the keys with the given prefixes. The user
+// gets these permissions through a role of the same name. Log in with [Cluster.ClientAs]. A user named "root" may do
+// everything, such as managing other users with clientv3.
 //
-// Its requests don't start the random faults. Each waits for up to two minutes while the cluster is unavailable.
+// Calling AddUser does not start the random faults. If the cluster is unavailable, AddUser retries each of its requests
+// for up to two minutes, and then fails the test.
 func (c *Cluster) AddUser(name, password string, prefixes ...string) {
 	c.t.Helper()
 	hash, err := c.simulation("AddUser").Member(1).Authenticator().Passwords.Hash(name, password)

@@ -35,14 +35,20 @@ import (
 	"github.com/castaway-kv/castaway/raftsim"
 )
 
-// Client returns a new client of the cluster. The test may close it, but need not.
+// Client returns a new etcd client for the program under test. Its requests and watches are subject to faults. The test
+// does not have to close the client.
+//
+// Reports and [Cluster.Do] call the clients c1, c2 and so on, in the order of their creation.
 func (c *Cluster) Client() *clientv3.Client {
 	c.t.Helper()
 	return c.ClientAs("", "")
 }
 
-// ClientAs is like Client for a client that logs in; see AddUser. It waits for up to two minutes while the cluster is
-// unavailable, and each attempt takes the next name of a client. The test fails if the login does.
+// ClientAs is like [Cluster.Client], but the client logs in as a user that [Cluster.AddUser] added. A failed login
+// fails the test.
+//
+// While the cluster is unavailable, ClientAs retries for up to two minutes. Each attempt creates a new client, and so
+// uses up one of the names c1, c2 and so on.
 func (c *Cluster) ClientAs(user, password string) *clientv3.Client {
 	c.t.Helper()
 	config := c.Config()
@@ -53,10 +59,12 @@ func (c *Cluster) ClientAs(user, password string) *clientv3.Client {
 	return c.connect(config)
 }
 
-// ReliableClient returns a new client that no random fault touches, for a test's setup and its checks. Each of its
-// requests waits while the cluster has no quorum, and then takes effect exactly once. It has every permission, and does
-// not count as the program under test. Its watches still get the last 64 MiB of the events that a fault or
-// Cluster.Compact has compacted, but it can't read old revisions.
+// ReliableClient returns a new client that random faults do not affect. Use it to set up a test and to check the
+// results. Each request waits until the cluster has a quorum, and then takes effect exactly once. The client has every
+// permission, and does not count as a part of the program under test.
+//
+// The client's watches survive a compaction by a fault or by [Cluster.Compact], because the last 64 MiB of compacted
+// events are kept for them. A read of a compacted revision still fails.
 func (c *Cluster) ReliableClient() *clientv3.Client {
 	c.t.Helper()
 	config := c.Config()
@@ -84,9 +92,9 @@ func (c *Cluster) connect(config clientv3.Config) *clientv3.Client {
 	return client
 }
 
-// Config returns a configuration for programs that make their client themselves. It has clientv3's defaults, except
-// that it has a gRPC keep-alive, logs nothing and retries without jitter. Clients are named c1, c2 and so on, in the
-// order of their creation.
+// Config returns a client configuration, for a program that calls clientv3.New itself. The configuration has clientv3's
+// defaults, except that it enables gRPC keep-alives, logs nothing, and retries without jitter. The resulting clients
+// are named like those of [Cluster.Client].
 func (c *Cluster) Config() clientv3.Config {
 	return clientv3.Config{
 		Endpoints:             c.inProcessEndpoints(),
@@ -97,18 +105,20 @@ func (c *Cluster) Config() clientv3.Config {
 	}
 }
 
-// Endpoint returns the first of Endpoints.
+// Endpoint returns the URL of the first member, for a program that takes only one address. See [Cluster.Endpoints].
 func (c *Cluster) Endpoint() string {
 	c.t.Helper()
 	return c.Endpoints()[0]
 }
 
-// Endpoints returns the URL of each member.
+// Endpoints returns the URL of each member, for a program that creates its own client from a list of addresses.
 //
-// With Run, and in any other bubble of testing/synctest, they look like http://s1.n1.castaway.invalid:2379, and work
-// for every clientv3 in this process, with or without the scheme, and whatever its TLS configuration, which is ignored.
-// Otherwise they are ports on the loopback interface, where programs in other processes can use gRPC, and JSON
-// over HTTP.
+// In virtual time, as under [Run] or [testing/synctest.Test], the URLs look like http://s1.n1.castaway.invalid:2379.
+// Every clientv3 client in this process can connect to them, with or without the scheme. The client's TLS configuration
+// is ignored.
+//
+// In real time, the URLs are ports on the loopback interface. Other processes can connect to them with gRPC, or with
+// JSON over HTTP.
 func (c *Cluster) Endpoints() []string {
 	c.t.Helper()
 	if c.inProcess {

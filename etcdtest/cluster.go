@@ -62,8 +62,12 @@ type Cluster struct {
 	processes []*process.Process
 }
 
-// New starts a cluster and returns when it has a leader. The cluster stops when the test ends. Without options, it has
-// a single member that responds without delay. The test fails if it has chosen a fault that never happens.
+// New starts a cluster for a test that chooses its own faults with [Cluster.Do], or needs none. New returns when the
+// cluster has a leader, and the cluster stops when the test ends. By default, the cluster has a single member that
+// responds without delay, and no random faults. [Members] and [RandomFaults] change these defaults.
+//
+// The cluster runs in virtual time inside [testing/synctest.Test], and in real time otherwise. The test fails if it
+// asks for a fault that never happens.
 func New(t testing.TB, options ...Option) *Cluster {
 	t.Helper()
 	s := applyOptions(t, settings{}, options)
@@ -218,14 +222,15 @@ func (c *Cluster) result() inject.Result {
 	return r
 }
 
-// Hash returns a hash of everything that has happened in the cluster. In a bubble of testing/synctest, the same test
-// has the same hash each time, unless the program itself behaves differently.
+// Hash returns a hash of everything that has happened in the cluster. Use it to check that a test is deterministic: in
+// virtual time, each run of a test has the same hash, unless the program itself behaves differently.
 func (c *Cluster) Hash() (hash uint64) {
 	c.simulation("Hash").Observe(func(w *raftsim.World) { hash = w.Hash() })
 	return hash
 }
 
-// Scenario returns a scenario that repeats the run so far without the program, for castaway run or the playground.
+// Scenario returns the run so far as the text of a scenario file. The command "castaway run" and the playground can
+// replay that file without the program under test.
 func (c *Cluster) Scenario() (string, error) {
 	var text strings.Builder
 	err := c.simulation("Scenario").WriteScenario(&text)

@@ -1,38 +1,50 @@
-// Package etcdtest tests programs that use etcd against a simulated cluster with injected faults.
+// Package etcdtest tests Go programs that use etcd. It runs them against a simulated cluster, and injects faults such
+// as leader crashes, lost responses and expired leases. The program keeps its usual client, go.etcd.io/etcd/client/v3,
+// and there is no server to start.
 //
-// The program uses the unmodified go.etcd.io/etcd/client/v3, and the members run in the same process, without ports.
-// [Run] tries many seeds, each with different faults:
+// Start with [Run], which calls your test function once for each of 100 seeds. A seed is a number that determines all
+// faults and delays of one run, so that you can repeat a run that failed.
 //
 //	func TestCounter(t *testing.T) {
 //		etcdtest.Run(t, func(t *testing.T, cluster *etcdtest.Cluster) {
 //			client := cluster.Client() // or give cluster.Endpoints() to a library
-//			… // your code
+//			// Run your code with client, and check its results.
 //		})
 //	}
 //
-// In a bubble of testing/synctest, time is virtual: hours pass in seconds, and the same seed gives the same run. Run
-// creates the bubble for you. With [New], you create it yourself:
+// There are two other ways to get a cluster:
+//   - [Explore] runs a short test systematically: under every order of its requests, with each fault at each place.
+//   - [New] starts a single cluster, into which you inject faults yourself with [Cluster.Do].
+//
+// [The guide] covers the setup, a first test, and how to read a failure.
+//
+// # Virtual time
+//
+// Run and Explore use the fake clock of [testing/synctest], which jumps ahead whenever all goroutines are waiting. In
+// this virtual time, sleeps, timeouts and leases cost no real time. With New, you call synctest yourself:
 //
 //	synctest.Test(t, func(t *testing.T) {
 //		cluster := etcdtest.New(t, etcdtest.Members(3))
 //		cluster.Do("isolate leader")
-//		… // your code
+//		// Run your code.
 //		cluster.Check()
 //	})
 //
-// [Explore] runs a short test under every order of its requests instead, with each fault at each place.
+// Outside synctest.Test, the cluster runs in real time, and other processes can connect to [Cluster.Endpoints].
 //
-// Without a bubble, the same cluster runs in real time, and Endpoints serves programs in other processes.
+// The virtual clock can't advance while a goroutine waits for a mutex or for real I/O. If a mutex stops the clock, Run
+// rebuilds the test with mutexes that let time pass, and starts over. If the clock stops for another reason, Run
+// repeats the seed in real time. The flag -castaway.realtime limits the time for such repetitions.
 //
 // # A process for each seed
 //
-// Libraries keep global state, leak goroutines, panic and hang, and a bubble survives none of that. So Run starts the
-// test binary again for each seed. The child process runs the test up to the same call of Run, runs its one seed, and
-// appends what happens to a file. A goroutine outside the bubble watches the virtual clock. If the clock stops because
-// of a mutex, the parent rebuilds the test with mutexes that let time pass, and starts over. If it stops for another
-// reason, the parent repeats the seed in real time. After a failure, it repeats the seed with fewer faults.
+// Run starts the test binary again for each seed, so that global state, leaked goroutines, a panic or a hang can't
+// affect other seeds. Each child process also executes TestMain, and the code around the call of Run.
 //
-// [The guide] begins with a first test and continues with common mistakes.
+// Seeds therefore don't share variables. If the code around Run fails because of that, for example because it expects a
+// total over all seeds, Run also runs the seeds in the original process. But Run can't detect an assertion that passes
+// without shared variables, such as an upper bound on that total. To test such an assertion, pass
+// -castaway.isolate=false, which runs all seeds in one process.
 //
 // [The guide]: https://github.com/castaway-kv/castaway/blob/main/docs/test/etcd-clients.md
 package etcdtest

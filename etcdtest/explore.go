@@ -26,23 +26,28 @@ func init() {
 		"etcdtest: make Explore repeat only this `schedule`; copy it from the report of a failure")
 }
 
-// Explore calls test once for each schedule: each order in which etcd can serve the requests of its clients and deliver
-// their watch events, with each fault at each place. It begins with the schedules that depart least from the order in
-// which every client runs until it blocks. After a failure, it continues for a while, and reports each distinct one.
-// See [the guide].
+// Explore calls test once for each schedule. A schedule is one order in which etcd can serve the clients' requests and
+// deliver their watch events, together with the faults that happen on the way. Use Explore for short tests of locks,
+// elections, queues and retries, and [Run] for longer ones. See [the guide].
 //
-// By default, a schedule has at most one fault and one stall of three seconds, and the search ends after 10,000
-// schedules. MaxFaults, MaxDelay, MaxSchedules, With and Without change that.
+// In the first schedule, each client runs until it blocks, and no fault happens. The schedules with the fewest
+// deviations from that order come next, so that simple failures are found first. After a failure, Explore continues for
+// a while, and reports each distinct failure.
 //
-// A pass says how far the search has come, and warns unless it is complete. The options Seeds, Members, RandomFaults,
-// AuthTokenTTL and Scenario have no effect, and the cluster's methods Do, AddUser, Hash and Scenario fail.
+// By default, a schedule contains at most one fault and one delay of up to three seconds, and the search ends after
+// 10,000 schedules. [MaxFaults], [MaxDelay], [MaxSchedules], [With] and [Without] change these bounds. If the search
+// ends before it has tried every schedule and finds no failure, the test passes with a warning.
 //
-// A request takes a microsecond, and more time passes only while every client waits. Requests about users, and most
-// about maintenance, end the test without a verdict.
+// The test function must be deterministic, and must end by itself. Explore fails the test without a verdict on the
+// program if the function often behaves differently in the same schedule, if it waits for real I/O, or if there is only
+// one schedule.
 //
-// The test must be deterministic, and end by itself. Explore fails without a verdict if it often is not, if
-// it waits for real I/O, or if there is only one schedule. As with Run, the test
-// runs in other processes, but each of them runs many schedules unless the test has global state.
+// Explore differs from Run in these ways:
+//   - The options Seeds, Members, RandomFaults, AuthTokenTTL and Scenario have no effect.
+//   - The cluster's methods Do, AddUser, Hash and Scenario fail the test.
+//   - Requests about users, and most maintenance requests, end the test without a verdict.
+//   - A request takes one microsecond of virtual time. More time passes only while every client is waiting.
+//   - One child process runs many schedules, unless Explore detects global state. Create all state inside test.
 //
 // [the guide]: https://github.com/castaway-kv/castaway/blob/main/docs/test/every-schedule.md
 func Explore(t *testing.T, test func(t *testing.T, cluster *Cluster), options ...Option) {

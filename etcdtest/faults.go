@@ -10,17 +10,19 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 )
 
-// Do executes an action of the [scenario language], now or when an event occurs:
+// Do injects or ends a fault. command is an action of the [scenario language], in which the members are called S1, S2
+// and so on, and the clients c1, c2 and so on. The action happens now, unless it begins with "when" to wait for an
+// event. For example:
 //
 //	isolate leader                      partition the leader from the others
 //	heal                                end all partitions
 //	crash S2, kill S2, restart          a crash loses unsynced data, a kill does not
 //	pause S1, resume                    suspend a member's process
-//	pause client c1 8s                  hold back a client's traffic, but not its goroutines; c1 is the first
-//	partition client c1 S2              let no data pass between them; without a member, to any
+//	pause client c1 8s                  hold back a client's traffic, but not its goroutines
+//	partition client c1 S2              block the traffic between c1 and S2; omit S2 to block all members
 //	blackhole c1                        let no more data pass on a client's connections; new ones work
 //	disconnect c1                       close a client's connection and its watches
-//	disk S1 full 0B, disk S1 slow 100   also fail-sync, lose-sync and others
+//	disk S1 full 0B, disk S1 slow 100   fill a disk, or make it 100 times slower
 //	transfer S2                         transfer leadership
 //	expire-tokens, expire-tokens S2     all members, or some, refuse the tokens that have been issued so far
 //
@@ -29,7 +31,8 @@ import (
 //	when op-arrived by c2 delay response by 3s   the next response to c2 is delayed
 //	when entry-committed of put crash leader     the leader crashes right after it commits the next put
 //
-// An invalid action fails the test. One that is impossible at the moment is skipped.
+// An invalid action fails the test. An action that is impossible at the moment, such as crashing a member that is
+// already down, is skipped.
 //
 // [scenario language]: https://github.com/castaway-kv/castaway/blob/main/docs/reference/scenario.md
 func (c *Cluster) Do(command string) {
@@ -43,11 +46,12 @@ func (c *Cluster) Do(command string) {
 	}
 }
 
-// WaitForFaults lets the random faults continue until a minute after the first request, and then ends them. An outage
-// that outlasts a long lease can take longer. Clients reconnect at once, but the cluster may need a few seconds to
-// elect a leader.
+// WaitForFaults blocks until one minute after the program's first request, and then ends the random faults. Call it
+// before you check that the program has recovered. WaitForFaults blocks longer if an outage is in progress that is
+// meant to outlast a long lease. Afterwards, clients reconnect at once, but the cluster may need a few seconds to elect
+// a leader.
 //
-// A fault of the kinds faults.Permanent remains, because a program must recover in spite of it.
+// A permanent fault (see [faults.Permanent]) stays in effect, because a correct program recovers in spite of it.
 func (c *Cluster) WaitForFaults() {
 	if c.exploration != nil {
 		c.exploration.WaitForFaults()
@@ -58,8 +62,9 @@ func (c *Cluster) WaitForFaults() {
 	c.reconnectClients()
 }
 
-// Eventually calls WaitForFaults, and then check, every 100 ms until it returns nil. If that takes longer than limit,
-// the test fails with the last error. The context of each call ends after ten seconds.
+// Eventually checks that the program recovers from the faults. It calls [Cluster.WaitForFaults], and then calls check
+// every 100 ms until check returns nil. If check still fails after limit, the test fails with the last error. Each call
+// of check gets a context that times out after ten seconds.
 func (c *Cluster) Eventually(limit time.Duration, check func(context.Context) error) {
 	c.t.Helper()
 	c.WaitForFaults()
@@ -86,10 +91,10 @@ func (c *Cluster) Eventually(limit time.Duration, check func(context.Context) er
 	}
 }
 
-// EndFaults ends all faults now, even permanent ones, and stops the random ones. Clients reconnect at once, but the
-// cluster may need a few seconds to elect a leader. Do can still inject new faults.
+// EndFaults ends all faults now, including permanent ones, and stops injecting random faults. Clients reconnect at
+// once, but the cluster may need a few seconds to elect a leader. [Cluster.Do] can still inject new faults.
 //
-// A call before the first client is created tells Run that the test wants no random faults.
+// To use [Run] without random faults, call EndFaults before you create the first client.
 func (c *Cluster) EndFaults() {
 	c.t.Helper()
 	if c.exploration != nil {
@@ -117,8 +122,8 @@ func (c *Cluster) Compact() {
 	_ = c.sim.Choose("compact") // it returns no error
 }
 
-// ExpireLease revokes a lease, as if it had not been kept alive. It waits like Compact, and does nothing if the lease
-// does not exist.
+// ExpireLease revokes a lease, as if it had not been kept alive. It does nothing if the lease does not exist. If the
+// cluster is unavailable, ExpireLease waits for up to ten seconds, and then gives up.
 func (c *Cluster) ExpireLease(id clientv3.LeaseID) {
 	if c.exploration != nil {
 		c.exploration.Do(kv.LeaseRevokeRequest{ID: kv.LeaseID(id)})

@@ -8,8 +8,9 @@ import (
 	"github.com/castaway-kv/castaway/etcdtest/internal/process"
 )
 
-// Lock models a resource outside etcd, such as a file, that only the holder of a distributed lock may access. Just
-// before an access, the fault faults.ProgramPause can suspend the caller for longer than its lease.
+// Lock stands for a resource outside etcd, such as a file, that only the holder of a distributed lock may access. Use
+// it to test mutual exclusion: call [Lock.Touch] or [Lock.TouchFenced] where your program would access the resource.
+// The fault [faults.ProgramPause] can suspend the caller just before the access, until the caller's lease has expired.
 type Lock struct {
 	cluster *Cluster
 	name    string
@@ -34,8 +35,9 @@ func (c *Cluster) Lock(name string) *Lock {
 	return l
 }
 
-// Touch accesses the resource without fencing. The token must increase from holder to holder: for concurrency.Mutex,
-// use the revision of Mutex.Header. If a later holder has already accessed the resource, Check fails.
+// Touch accesses a resource that does not protect itself against former lock holders. token identifies the holder, and
+// must increase from one holder to the next. For a concurrency.Mutex, use mutex.Header().Revision. If a later holder
+// has already accessed the resource, [Cluster.Check] fails the test.
 func (l *Lock) Touch(token int64) {
 	if newest, since, ok := l.touch(token); !ok {
 		l.cluster.lockViolation.CompareAndSwap(nil, new(fmt.Sprintf(
@@ -45,7 +47,8 @@ func (l *Lock) Touch(token int64) {
 	}
 }
 
-// TouchFenced accesses a resource that checks fencing tokens: it rejects a stale one with ErrStale, and Check passes.
+// TouchFenced is like [Lock.Touch], but for a resource that rejects former lock holders by their token (fencing). If a
+// later holder has already accessed the resource, TouchFenced returns [ErrStale], and the test does not fail.
 func (l *Lock) TouchFenced(token int64) error {
 	if _, _, ok := l.touch(token); !ok {
 		return ErrStale

@@ -15,7 +15,7 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// Option configures Run, Explore or New.
+// Option configures [Run], [Explore] or [New].
 type Option func(*settings) error
 
 // settings holds the values of the Options passed to Run, Explore or New.
@@ -76,8 +76,10 @@ func (s *settings) config() raftsim.Config {
 	return c
 }
 
-// Seeds makes Run test the seeds from 0 to n-1. The default is 100, or 10 with -short. Flags and variables such as
-// -castaway.seeds and CASTAWAY_SEEDS take precedence; see docs/test/many-machines.md.
+// Seeds makes [Run] test the seeds from 0 to n-1. The default is 100, or 10 with -short. The flag -castaway.seeds and
+// the environment variable CASTAWAY_SEEDS take precedence. [Many machines] describes other ways to select seeds.
+//
+// [Many machines]: https://github.com/castaway-kv/castaway/blob/main/docs/test/many-machines.md
 func Seeds(n int) Option {
 	return func(s *settings) error {
 		s.seeds = n
@@ -85,8 +87,9 @@ func Seeds(n int) Option {
 	}
 }
 
-// Members makes a cluster of n members, with the delays of a data center: 1 to 5 ms for a message, 0.5 to 2 ms for an
-// fsync. With Run, the flag -castaway.members takes precedence.
+// Members sets the size of the cluster to n, and gives the members the delays of a data center: 1 to 5 ms for a
+// message, and 0.5 to 2 ms for an fsync. The default is three members for [Run], and one member without delays for
+// [New]. With Run, the flag -castaway.members takes precedence.
 func Members(n int) Option {
 	return func(s *settings) error {
 		if n < 1 || n > action.MaxMembers {
@@ -97,8 +100,9 @@ func Members(n int) Option {
 	}
 }
 
-// RandomFaults makes New inject a seed's random faults, until WaitForFaults or EndFaults; see package faults. The
-// default cluster size is then three. Run does that for each of its seeds.
+// RandomFaults makes [New] inject the random faults that seed determines, as [Run] does for each of its seeds. The
+// faults continue until [Cluster.WaitForFaults] or [Cluster.EndFaults] ends them. With this option, the cluster has
+// three members by default.
 func RandomFaults(seed uint64) Option {
 	return func(s *settings) error {
 		s.seed, s.faults = seed, true
@@ -106,7 +110,7 @@ func RandomFaults(seed uint64) Option {
 	}
 }
 
-// Without omits some kinds of faults, such as faults.Compaction, which a program need not survive.
+// Without turns off kinds of faults that your program does not have to survive, such as [faults.Compaction].
 func Without(kinds ...faults.Kind) Option {
 	return func(s *settings) error {
 		s.kinds.Without = append(s.kinds.Without, kinds...)
@@ -114,8 +118,9 @@ func Without(kinds ...faults.Kind) Option {
 	}
 }
 
-// With adds kinds of faults that are off by default; see faults.OnRequest. Run fails if one of them never happens.
-// Explore has only faults.KeyDeletion and faults.Overload, and warns of the others.
+// With turns on kinds of faults that are off by default, which [faults.OnRequest] lists. [Run] fails the test if one of
+// these kinds happens in no seed. [Explore] supports only [faults.KeyDeletion] and [faults.Overload], and prints a
+// warning for the other kinds.
 func With(kinds ...faults.Kind) Option {
 	return func(s *settings) error {
 		s.kinds.With = append(s.kinds.With, kinds...)
@@ -135,8 +140,8 @@ func Timeout(d time.Duration) Option {
 	}
 }
 
-// AuthTokenTTL sets how long a member accepts a token that is not used there, like etcd's --auth-token-ttl. The
-// default is five minutes.
+// AuthTokenTTL sets how long an authentication token stays valid at a member that receives no request with it, like
+// etcd's --auth-token-ttl. The default is five minutes.
 func AuthTokenTTL(d time.Duration) Option {
 	return func(s *settings) error {
 		s.tokenTTL = d
@@ -147,9 +152,9 @@ func AuthTokenTTL(d time.Duration) Option {
 	}
 }
 
-// Scenario configures the cluster from a [scenario], including its scheduled faults. The
-// scenario's clients run alongside the program. Without a timing statement, the timing is etcd's. Members is ignored,
-// and so are the scenario's expect statements.
+// Scenario configures the cluster from the text of a [scenario] file, which describes members, clients and faults at
+// fixed times. The scenario's simulated clients run alongside your program. Unless the scenario has a timing statement,
+// the members use etcd's timeouts. The option [Members] and the scenario's expect statements are ignored.
 //
 // [scenario]: https://github.com/castaway-kv/castaway/blob/main/docs/reference/scenario.md
 func Scenario(text string) Option {
@@ -167,10 +172,16 @@ func MaxFaults(n int) Option {
 	}
 }
 
-// MaxDelay lets one request or watch event in each schedule of Explore stall for d, while time passes for the
-// other clients. It can end earlier: when one of them has a request or an event, just before its deadline, and after
-// 0.75 s, 1.5 s, 3 s and so on. Other lengths are not tried. The default is three seconds, and with 0 no time
-// passes, but other messages can still overtake one response.
+// MaxDelay sets how long [Explore] may hold back a request, a response or a watch event while the other clients
+// continue. A schedule contains at most one such delay. The default is three seconds.
+//
+// Explore also tries shorter delays, but only those that end at one of these points:
+//   - when another client has a request or an event
+//   - just before the deadline of the delayed request
+//   - after 0.75 s, 1.5 s, 3 s and so on
+//
+// MaxDelay(0) turns delays off, which shortens the search. Other messages can then still overtake one response, but no
+// time passes meanwhile.
 func MaxDelay(d time.Duration) Option {
 	return func(s *settings) error {
 		s.maxStall = d
@@ -187,8 +198,9 @@ func MaxSchedules(n int) Option {
 	}
 }
 
-// WithoutReduction makes Explore also run the orders that make no difference to any client. That is needed if a verdict
-// depends on memory in which several clients record their order, such as a common log.
+// WithoutReduction makes [Explore] run every order of requests. By default, Explore runs only one of several orders
+// that no client can tell apart (partial-order reduction). Use this option if your assertions can tell such orders
+// apart, for example because several clients append to a shared log in memory.
 func WithoutReduction() Option {
 	return func(s *settings) error {
 		s.noReduction = true

@@ -13,21 +13,23 @@ import (
 	"github.com/castaway-kv/castaway/internal/goruntime"
 )
 
-// Process calls main with a new client, and waits until it returns. Until then, main can crash at any request or watch
-// event, by the fault faults.ProgramCrash. It is then called again with another client, after a time that is shorter or
-// longer than its leases. For a service that runs beside the test, use a go statement. To end an incarnation on
-// purpose, call [Cluster.Exit].
+// Process runs main as a simulated process that can crash and restart. Process calls main with a new client, and blocks
+// until main returns. For a service that runs alongside the test, call Process in a go statement.
 //
-// The goroutines that main starts, and the clients that they create, crash with it. Nothing of theirs reaches the
-// cluster or a [Lock] any more, not even a deferred call, and their sessions don't report their end.
+// The fault [faults.ProgramCrash] can crash the process at any request or watch event. Process then calls main again
+// with a new client, either before or after the old leases have expired. To exit and restart on purpose, call
+// [Cluster.Exit].
 //
-// Go limits how far that goes:
-//   - A dead goroutine runs until its next request or Touch, and a crash does not reset memory. So create the
-//     program's state inside main, let your checks look at etcd or at a Lock, and turn off watchdogs.
-//   - If a dead goroutine holds a mutex that another one needs, Run and Explore let the dead ones run their deferred
-//     calls after all. They also do in real time, and when a cluster from New stops.
-//   - The functions of time.AfterFunc, context.AfterFunc and pprof.Do, and a nested Process, don't die. They can't use
-//     the clients of the dead process, but they can still call Touch, or create a client.
+// A crash includes the goroutines that main started, and the clients that they created. They can no longer reach the
+// cluster or a [Lock], not even from a deferred call, and their sessions don't report that they have ended.
+//
+// Go can't kill a goroutine, so a simulated crash differs from a real one:
+//   - A crashed goroutine keeps running until its next request or [Lock.Touch], and memory is not reset. So create the
+//     program's state inside main, assert only on what is in etcd or has reached a Lock, and turn off watchdogs.
+//   - Crashed goroutines do run their deferred calls in three cases: under Run or Explore if one of them holds a mutex
+//     that another goroutine needs, in real time, and when a cluster from New stops.
+//   - Functions passed to time.AfterFunc, context.AfterFunc, pprof.Do or a nested Process survive the crash. They can't
+//     use the clients of the crashed process, but they can still call Touch or create a client.
 //   - A client that was created outside main keeps its watches and sessions.
 func (c *Cluster) Process(main func(*clientv3.Client)) {
 	config := process.Config{TestEnd: c.t.Context().Done(), Unwind: c.deadProcesses.Done(), OnReuse: c.onReuse}
@@ -47,11 +49,11 @@ func (c *Cluster) Process(main func(*clientv3.Client)) {
 // A process that exits is started again after restartDelay. maxExits bounds the memory of the dead incarnations.
 const restartDelay, maxExits = time.Second, 1000
 
-// Exit stands for os.Exit in a program that a supervisor restarts. It ends the [Cluster.Process] of the calling
-// goroutine as a crash does, and does not return. A second later, the process's function is called again.
+// Exit simulates os.Exit in a program that a supervisor restarts. It ends the calling goroutine's [Cluster.Process] as
+// a crash would, and does not return. One second later, Process calls its main function again.
 //
-// Call it where the program would exit, for example from the fatal hook of its logger, or after recovering from a
-// deliberate panic. The test fails if the goroutine belongs to no process, or after 1,000 exits.
+// Call Exit where the program would exit, for example from the fatal hook of its logger, or after recovering from a
+// deliberate panic. The test fails if the goroutine does not belong to a Process, or after 1,000 exits.
 func (c *Cluster) Exit() {
 	c.t.Helper()
 	p := process.Current()

@@ -24,21 +24,21 @@ var (
 		"etcdtest: total `time` per test for seeds that must run in real time, such as those that do real I/O")
 )
 
-// Run calls test with a new cluster for each seed, and then checks the cluster. Each seed is a subtest in virtual time,
-// with the random faults of that seed. Seeds run in parallel, and after a failure for another 30 seconds at most. Run
-// reports each distinct failure with its lowest seed, and as few faults as cause it. It also fails if nothing was
-// tested: if each seed was skipped, sent no request, ended before its first fault, or lacked a fault of the test's
-// choice that has happened in no other seed either. For a test without faults, call EndFaults before you create a
-// client.
+// Run tests a program under random faults. For each seed, it starts a new cluster in virtual time, calls test, and then
+// calls [Cluster.Check]. The seed determines the faults. By default, Run tests 100 seeds on three members. The seeds
+// run as parallel subtests, each in its own process; see the package documentation.
 //
-// Each seed has a process of its own, so it may leak goroutines, keep global state, panic or hang. That process also
-// runs TestMain and the code around Run. If that code fails there, for example because it counts something over all
-// seeds, Run also runs the seeds in this process. An assertion that holds for no seed at all and for each seed alone,
-// such as an upper bound on a sum, needs -castaway.isolate=false.
+// A seed fails if test fails, panics or hangs. The test counts as hanging if it exceeds the [Timeout], or computes for
+// five seconds without waiting. After the first failure, Run starts further seeds for at most 30 seconds. For each
+// distinct failure, it reports the lowest seed, the few faults that suffice to cause the failure, and the command that
+// repeats it.
 //
-// A seed hangs if it computes for five seconds without waiting, or exceeds the [Timeout]. If a mutex stops virtual
-// time, Run rebuilds the test binary with mutexes that don't. A seed in which time still stops, for example because of
-// real I/O, is repeated in real time, within -castaway.realtime.
+// Run also fails if no seed tested anything. A seed tests nothing in these cases:
+//   - The test function skipped it, or sent no request.
+//   - The test function returned before the first fault. Keep the program working for longer.
+//   - The test asked for a fault that happened neither in this seed nor in any other.
+//
+// For a test without faults, call [Cluster.EndFaults] before you create a client.
 func Run(t *testing.T, test func(t *testing.T, cluster *Cluster), options ...Option) {
 	t.Helper()
 	s := applyOptions(t, settings{seeds: gotest.DefaultSeeds(100), faults: true, inProcess: true}, options)

@@ -48,7 +48,8 @@ type Outcome struct {
 	Leaders, Operations int
 	// Settled reports whether the cluster recovered after action.Settle, and after the faults that follow it.
 	Settled bool
-	// LivenessUnchecked is set if it did not, but Raft does not guarantee that, for example without a quorum.
+	// LivenessUnchecked is set if the cluster did not recover, under conditions in which Raft does not guarantee
+	// recovery, such as a lost quorum.
 	LivenessUnchecked bool
 	// QuorumLost is set if the reason for LivenessUnchecked is that the intact voters can't elect a leader.
 	QuorumLost bool
@@ -88,8 +89,8 @@ type Options struct {
 	MaxSteps int
 }
 
-// MaxSteps is a value of Options.MaxSteps that no generated case needs, unless it is stuck in a loop or its messages
-// multiply.
+// MaxSteps is a suitable value for Options.MaxSteps. A generated case exceeds it only if the run is stuck in a loop, or
+// if its messages keep multiplying.
 const MaxSteps = bugs.MaxSteps
 
 // ErrStopped is returned when Options.Stop aborts a run.

@@ -10,8 +10,11 @@ import (
 	"github.com/castaway-kv/castaway/rafttest/internal/message"
 )
 
-// Core is a Raft without goroutines, like the RawNode of etcd and TinyKV, whose first five methods it has. Its messages
-// M have the fields Type, From and To, and its Ready R the fields of etcd's.
+// Core is a Raft implementation without goroutines or timers of its own, such as the RawNode of etcd or TinyKV. Pass it
+// to [Drive]. The first five methods are those of RawNode, so a struct that embeds a RawNode only has to define
+// Advance, Leads and Compact.
+//
+// M is the type of a message, which must have the fields Type, From and To. R must have the fields of etcd's Ready.
 type Core[M, R any] interface {
 	Tick()
 	Step(message M) error
@@ -26,17 +29,21 @@ type Core[M, R any] interface {
 	Compact(index uint64, snapshot []byte)
 }
 
-// Drive returns the Start function for a Core, which it ticks every 30 ms. Members have the IDs 1, 2 and so on.
-// newStorage is called once for each member, and its result survives crashes. open is called at each start.
+// Drive adapts a [Core] for [Run], and calls its Tick method every 30 ms of virtual time.
 //
-// Reports count members from 0. After a tick or a message, at most eight Readys are processed. A response that is not
-// in the Ready after its request is still delivered, but then the logs can't be followed.
+// Drive calls newStorage once for each member, with the IDs of all members. The storage survives crashes. Drive calls
+// open each time a member starts or restarts. The IDs are 1, 2 and so on, but reports count members from 0.
 //
-// For TinyKV, adapt the guide's test for etcd's raft:
+// After each tick or message, Drive processes at most eight Ready values. A core should return its response to a
+// request in the next Ready. A later response is still delivered, but the checker can't match it with the request, and
+// so can't track the members' logs.
+//
+// For TinyKV, start from the guide's test for etcd's raft, and make these changes:
 //   - Begin the file with the constraint "go:build go1.21", because TinyKV's go.mod is older than generics.
-//   - Use pb.Message and the argument of ApplySnapshot without the pointer, &ready.Snapshot for IsEmptySnap, Nodes for
-//     Voters, and c.Raft.Term and c.Raft.State in Leads. Drop ReportSnapshot and the two limits.
-//   - Like TinyKV's own store, give the first snapshot the index and term 5, and set that term and commit index with
+//   - Pass pb.Message and the argument of ApplySnapshot by value, and pass &ready.Snapshot to IsEmptySnap.
+//   - Replace Voters with Nodes. In Leads, use c.Raft.Term and c.Raft.State.
+//   - Remove the call of ReportSnapshot, and the fields MaxSizePerMsg and MaxInflightMsgs.
+//   - Give the first snapshot index 5 and term 5, as TinyKV's own store does. Set the same term and commit index with
 //     SetHardState.
 //
 //go:noinline // inlined, its frames in a stack trace would pass for the code under test

@@ -2,13 +2,13 @@ package rafttest
 
 import "github.com/castaway-kv/castaway/rafttest/internal/lab"
 
-// Labrpc runs a Raft that was written for the labs of MIT's course 6.824, which is now 6.5840. The argument is the
-// function Make of the lab, in the form of any year since 2016:
+// Labrpc adapts a Raft from the labs of MIT's course 6.824, now 6.5840, for [Run]. Pass the lab's function Make. Its
+// signature may be that of any year since 2016, such as:
 //
 //	func Make(peers []*labrpc.ClientEnd, me int, persister *Persister, applyCh chan ApplyMsg) *Raft
 //
-// Packages and names of these types may differ. The simulated network takes the place of labrpc.Network: it receives
-// the requests that ClientEnd.Call sends.
+// The packages and names of these types may differ. The simulated network takes the place of labrpc.Network, and
+// receives the requests that ClientEnd.Call sends.
 func Labrpc(make any) Start {
 	adapter, err := lab.NewRaftAdapter(make)
 	if err != nil {

@@ -29,12 +29,16 @@ type Snapshotter interface {
 	Snapshot(index int, snapshot []byte)
 }
 
-// Start starts a member, or restarts it from the state that its node has saved. Each exported method of the result
-// that takes two arguments, the second a pointer, becomes an RPC handler.
+// Start is a function that starts one member of your Raft. [Run] calls it for each member, and again after each crash,
+// so it must restore the state that [Node.Saved] returns. [Labrpc], [LabKV] and [Drive] return ready-made Start
+// functions.
+//
+// An exported method of the returned Raft becomes an RPC handler if it takes two arguments, of which the second is a
+// pointer. An example is RequestVote(args *Args, reply *Reply). Other members call a handler with [Node.Call].
 type Start func(n *Node) Raft
 
-// Node connects a member to the simulated network, its disk and its state machine. It belongs to one incarnation:
-// after a crash, the member gets a new Node with the same disk.
+// Node connects a member to the simulated network, its disk and its state machine. A Node is valid until the member
+// crashes. The restarted member gets a new Node with the same disk.
 type Node struct {
 	// savesInTwoSteps is set if the Persister of a lab must not pause, because a crash could then split a save.
 	savesInTwoSteps bool
@@ -92,7 +96,8 @@ func (n *Node) prepare(peer int, method string, args any) func(reply any) bool {
 	}
 }
 
-// Client returns a client of net/rpc for another member. A call without a reply returns an error.
+// Client returns a [net/rpc] client that sends its calls to the member peer over the simulated network. A call that
+// gets no reply returns an error.
 func (n *Node) Client(peer int) *rpc.Client {
 	return rpc.NewClientWithCodec(&clientCodec{
 		node: n, peer: peer, replies: make(chan codecReply), closed: make(chan struct{}),

@@ -29,25 +29,31 @@ type settings struct {
 // precedence.
 func Members(n int) Option { return func(s *settings) { s.members = n } }
 
-// Seeds makes Run test the seeds from 0 to n-1. The default is 500, or 50 with -short. Flags and variables such as
-// -castaway.seeds and CASTAWAY_SEEDS take precedence; see docs/test/many-machines.md.
+// Seeds makes [Run] test the seeds from 0 to n-1. The default is 500, or 50 with -short. The flag -castaway.seeds and
+// the environment variable CASTAWAY_SEEDS take precedence. [Many machines] describes other ways to select seeds.
+//
+// [Many machines]: https://github.com/castaway-kv/castaway/blob/main/docs/test/many-machines.md
 func Seeds(n int) Option { return func(s *settings) { s.seeds = n } }
 
 // NoCrashes is for a Raft without persistence. Members are isolated instead of crashed, and their saved state is not
 // checked.
 func NoCrashes() Option { return func(s *settings) { s.noCrashes = true } }
 
-// Decode is for messages whose fields the test can't read, such as bytes. decode gets a pointer to each request and
-// reply, and returns what to read instead: a struct with the field names of Figure 2, or the same pointer. If the name
-// of the method does not tell the RPC, add a field Type with a value such as "RequestVote". Members get the original.
+// Decode converts messages whose fields the checker can't read, such as encoded bytes. The function decode receives a
+// pointer to each request and each reply. It returns a struct with the field names of Figure 2 of the Raft paper, or
+// the same pointer if the message needs no conversion. Members still receive the original message.
+//
+// If the name of the RPC method does not identify the kind of message, give the struct a field Type with a value such
+// as "RequestVote".
 func Decode(decode func(message any) any) Option { return func(s *settings) { s.decode = decode } }
 
-// Run tests a Raft with many seeds, each with different faults. It fails the test if a run violates a property of the
-// paper, panics or deadlocks. A deviation from Figure 2 that leads to no violation is printed as a warning.
+// Run tests the Raft that start creates. By default, it simulates 500 runs, each with a different seed and therefore
+// different faults. The test fails if a run violates a property of the Raft paper, panics or deadlocks. A run that
+// breaks a rule of the paper's Figure 2 without violating a property only causes a warning.
 //
-// Seeds run in child processes, so that Run survives panics, deadlocks and leaks. With -castaway.seed, the output of
-// that one seed is visible. Run builds the test again for these processes, with mutexes that work in virtual time and
-// let it pause goroutines. No source file is changed.
+// Seeds run in child processes, so that Run survives panics, deadlocks and leaked goroutines. What your code prints is
+// hidden, unless you select a single seed with the flag -castaway.seed. Run rebuilds the test for the child processes,
+// with mutexes that work in virtual time. Your source files are not changed.
 func Run(t *testing.T, start Start, options ...Option) {
 	t.Helper()
 	if testWorker.Task != nil { // bubbles can't be nested

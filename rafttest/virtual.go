@@ -20,18 +20,21 @@ import (
 	"github.com/castaway-kv/castaway/rafttest/internal/virtual"
 )
 
-// VirtualTime runs each test of a package with many seeds, in virtual time. The tests need no change. It is called by
-// TestMain:
+// VirtualTime runs each existing test of a package with many seeds, in virtual time. Use it to find and repeat a rare
+// failure of your course's own tests, which need no change. Call it from TestMain:
 //
 //	func TestMain(m *testing.M) { rafttest.VirtualTime(m) }
 //
-// A seed controls math/rand, crypto/rand, timers, and the order in which goroutines lock. The default is 10 seeds, or
-// one with -short, and -castaway.seeds sets another number. A failure is reported with the command that repeats it,
-// and with the last messages if the test uses the package labrpc of MIT's labs.
+// A seed controls math/rand, crypto/rand, timers, and the order in which goroutines lock mutexes. The default is 10
+// seeds, or one with -short. The flag -castaway.seeds sets another number. A failure is reported with the command that
+// repeats it. If the test uses the package labrpc of MIT's labs, the report also shows the last messages.
 //
-// As with [Run], the seeds run in child processes, in a second build of the test. Everything must happen within that
-// process: virtual time stalls while a test waits for a network or another process. A test that calls Run is left as it
-// is. If a new version of Go makes all this impossible, the tests run in real time, with a warning.
+// As with [Run], the seeds run in child processes, in a second build of the test. A test must not wait for a real
+// network or for another process, because virtual time stops during such a wait. Tests that call Run are not affected
+// by VirtualTime.
+//
+// VirtualTime depends on internals of Go. If a new version of Go changes them, the tests run in real time, with a
+// warning.
 func VirtualTime(m *testing.M) {
 	tests, ok := goruntime.Tests(m)
 	if !ok {

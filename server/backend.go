@@ -26,8 +26,9 @@ type Backend interface {
 	Identity() Identity
 }
 
-// MayHaveApplied reports whether a request for which Node.Do returned err may have taken effect nevertheless, or may
-// still do so. After other errors it has not, and never will.
+// MayHaveApplied reports whether the outcome of a request is unknown after [Node.Do] returned err. If the result is
+// true, the request may have taken effect, or may still do so. If it is false, the failed request had no effect, and is
+// safe to retry.
 func MayHaveApplied(err error) bool {
 	return slices.ContainsFunc(
 		[]error{ErrStopped, kv.ErrTimeout, kv.ErrResponseLost, context.Canceled, context.DeadlineExceeded},
@@ -42,9 +43,9 @@ type WatchStream interface {
 	// Next acknowledges one response, so that the member may send another. Call it after each response.
 	Next()
 
-	// AwaitCapacity blocks while the reader has left many responses to its requests unread, so that a server can stop
-	// reading the client's requests. It returns the context's error if that ends first. The reader itself must not call
-	// it.
+	// AwaitCapacity provides backpressure: it blocks while many responses to requests such as Create and Cancel are
+	// unread. A server calls it before reading the client's next request. It returns ctx's error if ctx ends first. The
+	// goroutine that reads Responses must not call AwaitCapacity, because it would wait for itself.
 	AwaitCapacity(ctx context.Context) error
 	// Create adds a watcher to the stream. The watcher's first response says whether it was created.
 	Create(watch.CreateRequest)

@@ -9,8 +9,9 @@ import (
 // callerKey is the context key of WithCaller.
 type callerKey struct{}
 
-// WithCaller returns a context whose requests and watchers a Backend authorizes for the result of identify. It calls
-// identify for each of them, because a token can expire while a stream is open. Other contexts are anonymous.
+// WithCaller returns a context that tells a [Backend] who sends the requests made with it. The Backend calls identify
+// for each request and each new watcher, because a token can expire while a stream is open. Requests whose context has
+// no caller are anonymous.
 func WithCaller(ctx context.Context, identify func() auth.Caller) context.Context {
 	return context.WithValue(ctx, callerKey{}, identify)
 }

@@ -30,11 +30,12 @@
 //
 // [Open] returns a [DamagedError] if acknowledged data is missing. Every log record has a checksum and says how far the
 // log was synced, and the file synced.json says that for the end of the log, at most a second late. A torn last write,
-// which ends within a record or has sectors of zeros, is not damage, and is removed. The files vouch for each other, so
-// Open also refuses if synced.json or identity.json is missing, if synced.json is older than the newest volume of the
-// log, or if a snapshot is ahead of the log. synced.json also has the cluster ID and the checksum of the last synced
-// record, which depends on all records since the log was created or repaired. A new log's checksums also depend on the
-// identity. So files from another directory are refused too.
+// which ends within a record or has sectors of zeros, is not damage, and is removed.
+//
+// Open also checks the files against each other. It fails if synced.json or identity.json is missing, if synced.json is
+// older than the newest volume of the log, or if a snapshot is ahead of the log. synced.json also has the cluster ID
+// and the checksum of the last synced record, which depends on all records since the log was created or repaired. A new
+// log's checksums also depend on the identity. So files from another directory are refused too.
 //
 // A loss goes unnoticed only if the directory is empty, or looks as it did at an earlier moment. So if the log is
 // truncated or zeroed after a crash, the writes of the last second can be lost silently. Conversely, a file system that

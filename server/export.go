@@ -49,11 +49,13 @@ func prepareImport(state *machine.Machine, bump kv.Revision) error {
 	return nil
 }
 
-// Import fills a new store from the output of Export. It is atomic, and other writes wait for it. Leases resume as
-// in Open. If the export has authentication enabled, the caller must be root in it, or have full access.
+// Import fills a new store from the output of [Node.Export]. The import is atomic, and other writes wait for it. Leases
+// continue as they would after a restart. If authentication is enabled in the export, the caller must be root there, or
+// use [WithFullAccess].
 //
-// Import fails beyond the quota, and with ErrNotNew, ErrRevisionTooHigh, kv.ErrNoSpace, mvcc.ErrDamaged or an error of
-// r. If the disk fails or times out, the node stops, and the next start has either all of the snapshot or nothing.
+// Import fails if the data exceeds the quota. It can also return ErrNotNew, ErrRevisionTooHigh, kv.ErrNoSpace,
+// mvcc.ErrDamaged, or an error from reading r. If the disk fails or times out, the node stops. After a restart, the
+// store then has either all of the imported data or none of it.
 func (n *Node) Import(ctx context.Context, r io.Reader) error {
 	state, err := machine.LoadExport(n.replicaConfig().Machine, r)
 	if err != nil {

@@ -36,10 +36,11 @@ const extraScanKeys = 8 << 20
 // status looks at all of them.
 const maxAlarms = 100
 
-// Do executes a request. It returns the errors of package kv, ErrStopped, or the context's error. After the last two,
-// kv.ErrTimeout and kv.ErrResponseLost, the request may have taken effect or may still do so; see MayHaveApplied.
+// Do executes a request and waits for its response. It returns the errors of package kv, [ErrStopped], or the context's
+// error. After ErrStopped, the context's error, kv.ErrTimeout or kv.ErrResponseLost, the request may have taken effect
+// or may still do so. [MayHaveApplied] tests for these errors.
 //
-// Long reads run on the caller's goroutine and don't delay other requests.
+// Long reads run on the caller's goroutine, and don't delay other requests.
 func (n *Node) Do(ctx context.Context, request kv.Request) (kv.Response, error) {
 	return n.DoInOrder(ctx, request, func() {})
 }

@@ -18,14 +18,15 @@ import (
 // ErrNotEmpty is returned by Restore if the target directory already contains files.
 var ErrNotEmpty = errors.New("the directory is not empty, and nothing was changed")
 
-// Restore creates a data directory at path that contains state, with new cluster and member IDs. If bump is not 0, it
-// is added to the revision, and the store is compacted there.
+// Restore creates a data directory at path that contains state, with new cluster and member IDs. If bump is not 0,
+// Restore adds it to the revision, and compacts the store at the new revision.
 //
-// Restore is atomic, and can be repeated after any failure. Once it has begun to write, Open either finds all of state
-// or refuses to start.
+// Restore is atomic, and can be repeated after any failure. If it is interrupted while writing, [Open] either finds all
+// of state or refuses to start.
 //
-// It returns ErrRevisionTooHigh, ErrLocked, and ErrNotEmpty unless the directory is absent, empty, or the unused result
-// of the same call. Run as root, it refuses a directory of another user.
+// The directory must be absent, empty, or the still unused result of an identical call. Otherwise Restore returns
+// ErrNotEmpty. It can also return ErrRevisionTooHigh or ErrLocked. When run as root, Restore refuses a directory that
+// belongs to another user.
 func Restore(path string, state *machine.Machine, bump kv.Revision) error {
 	if err := prepareImport(state, bump); err != nil {
 		return err

@@ -31,8 +31,8 @@ type nodeStream struct {
 // clientIDKey is the context key of WithClientID.
 type clientIDKey struct{}
 
-// WithClientID returns a context for the requests of one client. A Node keeps a reserve of watchers that a client with
-// many can't use; see watch.Config.MaxWatchers.
+// WithClientID returns a context that marks requests as coming from the client id. A [Node] uses the ID to keep one
+// client from using up all watchers; see watch.Config.MaxWatchers.
 func WithClientID(ctx context.Context, id watch.ClientID) context.Context {
 	return context.WithValue(ctx, clientIDKey{}, id)
 }

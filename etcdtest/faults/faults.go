@@ -1,8 +1,12 @@
-// Package faults names the kinds of random faults that etcdtest injects, for its options With and Without:
+// Package faults names the kinds of random faults that [github.com/castaway-kv/castaway/etcdtest] injects. Pass a
+// [Kind] to etcdtest.Without to turn it off, or to etcdtest.With to turn it on:
 //
-//	etcdtest.Run(t, test, etcdtest.Without(faults.Compaction))
+//	etcdtest.Run(t, test, etcdtest.Without(faults.Compaction), etcdtest.With(faults.Restore))
 //
-// Faults follow a program's requests and watches, from its first connection on, and are aimed at what it is doing.
+// All kinds are on by default, except for those that [OnRequest] returns.
+//
+// Faults begin when the program first connects, and target what the program is doing. For example, [LeaseOutage]
+// affects a client that holds a lease.
 package faults
 
 import (
@@ -10,10 +14,11 @@ import (
 	"slices"
 )
 
-// Kind is a kind of fault. Its value is its name on the command line.
+// Kind is a kind of fault. The string, such as "lost-response", is the kind's name in reports, on the command line and
+// in JavaScript.
 type Kind string
 
-// The kinds of faults.
+// Faults of the cluster, and of the connections to it.
 const (
 	// Partition separates the leader or a minority from the other members, in one direction or both.
 	Partition Kind = "partition"
@@ -33,16 +38,19 @@ const (
 	ClientPartition Kind = "client-partition"
 	// LeaseOutage keeps a client from renewing a lease for longer than its TTL, which may be up to ten minutes.
 	LeaseOutage Kind = "lease-outage"
-	// Compaction lets some revisions pass and compacts the store while a client that watches is disconnected, or just
-	// before a read of an old revision. It can also cost an event its PrevKv.
+	// Compaction advances the revision and compacts the store, so that a client misses history. It happens while a
+	// watching client is disconnected, or just before a read of an old revision. It can also cause a watch event to
+	// arrive without its PrevKv.
 	Compaction Kind = "compaction"
-	// TokenExpiry makes one member or all refuse the tokens that have been issued so far. It needs a login.
+	// TokenExpiry makes one member, or all members, reject the authentication tokens that were issued so far. It
+	// happens only if a client has logged in.
 	TokenExpiry Kind = "token-expiry"
-	// StartupOutage is a crash, a pause, a partition or a loss of the quorum that has begun when the program connects.
+	// StartupOutage is a crash, a pause, a partition or a loss of quorum that is already in progress when the program
+	// connects.
 	StartupOutage Kind = "startup-outage"
 )
 
-// The kinds of faults that hit one call.
+// Faults that affect a single request or watch.
 const (
 	// LostResponse lets a request take effect, but its client gets an error.
 	LostResponse Kind = "lost-response"
@@ -52,46 +60,53 @@ const (
 	SlowResponse Kind = "slow-response"
 	// LateWrite lets a write take effect after its client has given up on it, and has perhaps sent further requests.
 	LateWrite Kind = "late-write"
-	// WatchGap delays the creation of a watch, so that revisions pass after the read before it. Unless Compaction is
-	// omitted, they may be compacted.
+	// WatchGap delays the creation of a watch, so that the store changes between a client's read and the start of its
+	// watch. The revisions in between may also be compacted, unless Compaction is turned off.
 	WatchGap Kind = "watch-gap"
-	// WatchLag delays the events of a watch. They then come together, or in responses that have the same header.
+	// WatchLag delays the events of a watch. The delayed events arrive in a single response, or in several responses
+	// with the same header.
 	WatchLag Kind = "watch-lag"
 )
 
-// The kinds of faults of the program itself.
+// Faults of the program under test.
 const (
 	// ProgramCrash kills a function that runs in etcdtest's Cluster.Process, and starts it again.
 	ProgramCrash Kind = "program-crash"
-	// ProgramPause suspends a goroutine just before it touches an etcdtest.Lock, while a lease expires. It is omitted
-	// together with LeaseOutage.
+	// ProgramPause suspends a goroutine just before it accesses an etcdtest.Lock, until a lease has expired. A long
+	// garbage collection can have this effect. Turning off LeaseOutage also turns off ProgramPause.
 	ProgramPause Kind = "program-pause"
 )
 
-// The kinds of faults that happen only on request, because many correct programs need not survive them.
+// Faults that are off by default, because many correct programs don't have to survive them. Turn them on with
+// etcdtest.With.
 const (
-	// KeyDeletion deletes a key while its lease lives on, as an operator might.
+	// KeyDeletion deletes a key whose lease is still valid, as an operator might.
 	KeyDeletion Kind = "key-deletion"
 	// Restore restarts the cluster from a recent backup. Later writes are lost, and the revision goes back.
 	Restore Kind = "restore"
 	// Wipe restarts the cluster without keys, leases and users.
 	Wipe Kind = "wipe"
-	// Replacement replaces one member or all by members with new addresses. Each overlaps with its successor for 40
-	// seconds, within which a client must learn the address, for example by clientv3's AutoSyncInterval.
+	// Replacement replaces one member, or all members, with members at new addresses. An old member keeps running for
+	// 40 seconds beside its successor. A client must learn the new address in that time, for example through clientv3's
+	// AutoSyncInterval.
 	Replacement Kind = "replacement"
 	// Overload refuses a write because of too many requests, or a full database.
 	Overload Kind = "overload"
 )
 
-// The kinds of faults that never heal by themselves. A seed has at most one. A member stays faulty only as long as the
-// others have a quorum, and every client has dialed one of them.
+// Permanent faults, which never heal by themselves. The program must recover by moving to another member or connection.
+// A seed has at most one such fault. To keep recovery possible, a member stays faulty only while the other members have
+// a quorum, and every client has dialed one of those members.
 const (
-	// SilentMember makes a member unreachable, without closing its connections. A client needs a gRPC keep-alive.
+	// SilentMember makes a member unreachable without closing its connections. A client needs gRPC keep-alives to
+	// notice that the member is gone.
 	SilentMember Kind = "silent-member"
-	// IsolatedMember cuts a member off from its peers, but not from clients. A watch needs
-	// clientv3.WithRequireLeader. Round robin keeps sending requests there, so each must be retried by itself.
+	// IsolatedMember partitions a member from its peers, while clients can still reach it. A watch at that member
+	// receives no more events, and reports an error only if it uses clientv3.WithRequireLeader. The client's
+	// round-robin balancer keeps sending requests to the member, so the program must retry each request individually.
 	IsolatedMember Kind = "isolated-member"
-	// DeadConnection lets no more data pass on the connections of a client. New ones work. It needs a gRPC keep-alive.
+	// DeadConnection drops all data on a client's existing connections, without closing them. New connections work. The
+	// client needs gRPC keep-alives to notice that it must reconnect.
 	DeadConnection Kind = "dead-connection"
 )
 

@@ -9,9 +9,12 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// Shrink simulates config for up to maxDuration, and then removes faults, clients, members and requests as long as
-// checkFn still returns an error. Print the resulting case with its String or Annotated method. Shrink returns an
-// error if config is invalid or the original run does not fail.
+// Shrink reduces a failing run to a smaller one that is easier to debug. [Run] does this automatically, so use Shrink
+// only if you run the simulator yourself.
+//
+// Shrink simulates config for up to maxDuration. It then removes faults, clients, members and requests, as long as
+// checkFn still returns an error. Print the result with [fuzz.Case.String] or [fuzz.Case.Annotated]. Shrink returns an
+// error if config is invalid, or if the original run does not fail.
 func Shrink(config raftsim.Config, maxDuration unit.Time, checkFn func(*raftsim.World) error) (*fuzz.Case, error) {
 	c := fuzz.Case{Config: config, Length: maxDuration, Check: func(w *raftsim.World) (property, detail string) {
 		if err := checkFn(w); err != nil {

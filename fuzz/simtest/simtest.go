@@ -1,7 +1,9 @@
-// Package simtest runs simulated clusters in Go tests.
+// Package simtest tests a replicated state machine or a client workload on a simulated Raft cluster, under random
+// faults. To test a program that uses etcd's client, use [github.com/castaway-kv/castaway/etcdtest] instead.
 //
-// Run tries many seeds. If one fails, it shrinks the run to the few actions that matter, and prints them with the end
-// of the trace and the command that repeats the seed:
+// Start with [Run], which simulates the cluster once for each of 100 seeds. A seed is a number that determines all
+// faults and delays of one run. If a seed fails, Run shrinks the run: it removes what the failure does not depend on.
+// It then prints the remaining actions, the last events, and the command that repeats the seed.
 //
 //	func TestCounter(t *testing.T) {
 //		simtest.Run(t, func(seed uint64) raftsim.Config {
@@ -43,34 +45,53 @@ import (
 // Option configures Run.
 type Option func(*runner)
 
-// Seeds makes Run test the seeds from 0 to n-1. The default is 100, or 10 with -short. Flags and variables such as
-// -castaway.seeds and CASTAWAY_SEEDS take precedence; see docs/test/many-machines.md.
+// Seeds makes [Run] test the seeds from 0 to n-1. The default is 100, or 10 with -short. The flag -castaway.seeds and
+// the environment variable CASTAWAY_SEEDS take precedence. [Many machines] describes other ways to select seeds.
+//
+// [Many machines]: https://github.com/castaway-kv/castaway/blob/main/docs/test/many-machines.md
 func Seeds(n int) Option { return func(r *runner) { r.seeds = n } }
 
-// Check adds a check that is called at the end of each run. The function's name is reported as the violated property.
+// Check adds an assertion of your own. [Run] calls check at the end of each run, and the seed fails if check returns an
+// error. The report uses the function's name as the name of the violated property, so prefer a named function.
 func Check(check func(*raftsim.World) error) Option {
 	return func(r *runner) { r.checks = append(r.checks, check) }
 }
 
-// Run simulates the cluster that config returns for each seed, in parallel subtests, and waits for them. A subtest
-// fails if the cluster violates a safety property, if the history is not linearizable, if a check returns an error, or
-// if two runs of the same seed differ. The test also fails if nothing was tested: if each seed has a fault that Raft is
-// not designed to survive, or has neither a request nor a check.
+// Run calls config for each seed, and simulates the resulting cluster under faults. The seeds run as parallel subtests,
+// and Run waits for all of them. Run calls config several times per seed, from several goroutines, so config must
+// create new workloads and a new state machine each time.
 //
-// A Config.Machine is also tested by itself, with the requests of each run: neither the clock, nor Query, Save, Clone
-// or Restore may change its results. The test fails if one of its methods was never called, but only warns if no
-// client sends a query. To vary the clock, each seed runs the test up to this call in a child process. So calls of Run
-// in a loop need a subtest each.
+// A seed fails in these cases:
+//   - The cluster violates a safety property of Raft, or does not recover from the faults.
+//   - The clients' history is not linearizable: a single copy of the data could not have given those responses.
+//   - A function passed to [Check] returns an error.
+//   - Two runs of the same seed differ.
 //
-// Config.Snapshots.Every and Keep get small values that vary by seed, unless config changes them from those of
-// raftsim.DefaultConfig. With a Config.Machine, the random faults of some seeds follow a phase in which commands take
-// effect long after their clients have timed out.
+// Run also fails if no seed tested anything. A seed tests nothing if it has neither a request nor a Check, or if it has
+// a fault that Raft is not designed to survive.
 //
-// A configuration without a schedule gets random faults of all kinds for five seconds. Then the cluster must recover,
-// in some seeds first while the faults of a minority last, and the run ends with the checks. A schedule can end its
-// faults with a Settle action; without one, they end a second after its last action.
+// # Faults
 //
-// Run calls config several times for each seed, from several goroutines: it must return new values each time.
+// If Config.Schedule is empty, Run injects random faults of all kinds for five seconds of virtual time. Then the
+// cluster must recover. In some seeds, it must first do so while a minority of the members is still faulty.
+//
+// If you set Config.Schedule, end your faults with an action.Settle. Otherwise, Run ends them one second after the last
+// action.
+//
+// To exercise snapshots, Run gives Config.Snapshots.Every and Keep small values that vary by seed, unless you have
+// changed them from those of [raftsim.DefaultConfig].
+//
+// # State machines
+//
+// If Config.Machine is set, Run also replays the requests of each run on the state machine alone. The results must not
+// depend on the clock, or on calls of Query, Save, Clone and Restore. The test fails if one of the machine's methods
+// was never called. Query is an exception: if no client sends a query, Run only prints a warning.
+//
+// With a Config.Machine, some seeds also have a phase before the random faults, in which commands take effect long
+// after their clients have timed out.
+//
+// To vary the clock, each seed starts a child process, which executes your test up to this call of Run. If you call Run
+// in a loop, give each call its own subtest.
 func Run(t *testing.T, config func(seed uint64) raftsim.Config, options ...Option) {
 	t.Helper()
 	_, file, line, _ := runtime.Caller(1)

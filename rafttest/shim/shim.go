@@ -1,9 +1,10 @@
-// Package shim replaces the mutexes and timers of the code under test, when
-// [github.com/castaway-kv/castaway/rafttest.Run] rebuilds a test. Don't import it yourself: it is public only because
-// other modules can't import an internal package.
+// Package shim provides the mutexes and timers that [github.com/castaway-kv/castaway/rafttest.Run] substitutes for the
+// standard ones when it rebuilds a test. Don't import shim yourself. It is public only because the rebuilt code is in
+// your module, which can't import Castaway's internal packages.
 //
-// The mutexes work in virtual time. The timers fire about a millisecond late, as real ones do. Those of
-// testing/synctest are exact, so a program that sleeps until its deadline would never find the clock past it.
+// Most names replace the same name in package sync, time or context. The mutexes let virtual time advance while a
+// goroutine waits for them. The timers fire about a millisecond late, as real ones do. With the exact timers of
+// testing/synctest, a program that sleeps until a deadline would wake up to find time.Now().After(deadline) false.
 //
 //nolint:revive // the standard library documents each name
 package shim
@@ -60,7 +61,8 @@ func Now() time.Time {
 	return time.Now()
 }
 
-// GOMAXPROCS ignores a course's tester that asks for more CPUs, with which a seed would not repeat.
+// GOMAXPROCS replaces [runtime.GOMAXPROCS]. Under rafttest.VirtualTime, it leaves the setting unchanged. Some courses'
+// tests ask for more CPUs, but a seed would not be repeatable if goroutines ran in parallel.
 func GOMAXPROCS(n int) int {
 	if virtual.Current() != nil {
 		n = 0
@@ -92,8 +94,8 @@ func WithDeadlineCause(parent context.Context, t time.Time, cause error) (contex
 	return WithTimeoutCause(parent, time.Until(t), cause)
 }
 
-// Call is called when labrpc's Call begins, and its result when that returns. So a report can name the line that has
-// sent a request.
+// Call records an RPC, so that a report can name the line that sent it. The rebuilt test calls Call at the start of
+// labrpc's ClientEnd.Call, and calls the returned function at the end.
 func Call(end any, method *string, args, reply any) (returned func(ok *bool)) {
 	if t := virtual.Current(); t != nil {
 		return t.Call(end, *method, args, reply)
@@ -102,7 +104,8 @@ func Call(end any, method *string, args, reply any) (returned func(ok *bool)) {
 	return func(*bool) {}
 }
 
-// Observe is called when some other functions of labrpc begin.
+// Observe records a call of one of labrpc's other functions, for the reports of rafttest.VirtualTime. The rebuilt test
+// calls Observe at the start of that function.
 func Observe(function string, args ...any) {
 	if t := virtual.Current(); t != nil {
 		t.Observe(function, args...)

@@ -27,8 +27,8 @@ type Config struct {
 	// Compaction says how much history is kept (--auto-compaction-retention). The zero value keeps all of it, until
 	// a client compacts it.
 	Compaction server.Compaction
-	// ElectionTimeout (--election-timeout) determines two other durations, as in etcd: a lease lasts at least 1.5
-	// times as long, and a request times out after 5 s plus twice as long. 0 means 1 s.
+	// ElectionTimeout (--election-timeout) only determines two other durations, as in etcd. The minimum TTL of a lease
+	// is 1.5 × ElectionTimeout, and a request times out after 5 s + 2 × ElectionTimeout. 0 means 1 s.
 	ElectionTimeout time.Duration
 	// ProgressInterval is the time between progress notifications to idle watchers that requested them
 	// (--watch-progress-notify-interval). 0 means 10 minutes.
@@ -40,14 +40,14 @@ type Config struct {
 	// http://127.0.0.1:2379 or unix:///run/store.sock. The schemes https and unixs use TLS. Port 0 selects a free port.
 	// Only its owner can connect to a Unix socket.
 	ClientURLs []string
-	// HTTPURLs, if there are any, serve HTTP, and leave ClientURLs with gRPC, the health checks and /version
-	// (--listen-client-http-urls).
+	// HTTPURLs moves the HTTP endpoints to separate URLs (--listen-client-http-urls). If it is set, ClientURLs serve
+	// only gRPC, the health checks and /version.
 	HTTPURLs []string
 	// AdvertiseURLs appear in the member list (--advertise-client-urls). The default is ClientURLs, or
 	// http://in-process if there are none.
 	AdvertiseURLs []string
-	// PeerURLs appear in the member list too (--initial-advertise-peer-urls), but nothing listens on them. The default
-	// is those that Dir was last served with, or else http://localhost:2380.
+	// PeerURLs appear in the member list (--initial-advertise-peer-urls), but nothing listens on them. The default is
+	// the peer URLs of the last server that used Dir, or else http://localhost:2380.
 	PeerURLs []string
 	// MetricsURLs serve only /metrics, /version and the health checks (--listen-metrics-urls).
 	MetricsURLs []string
@@ -77,7 +77,8 @@ type Config struct {
 	// 0 selects etcd's defaults.
 	KeepAliveMinTime, KeepAliveInterval, KeepAliveTimeout time.Duration
 
-	// Record names a file that receives all requests and responses, for castaway check. See server.NewRecorder.
+	// Record names a file to which the server writes all requests and responses. The command "castaway check" tests
+	// that history for linearizability. Empty means no recording. See [server.NewRecorder].
 	Record string
 	// Log receives compactions, backups, and problems such as a slow disk or a failed login. nil means slog.Default.
 	Log *slog.Logger
@@ -94,8 +95,8 @@ type Auth struct {
 	BcryptCost int
 }
 
-// Validate returns an error if a setting is invalid, or if a protection can't take effect as configured. It reads no
-// files. Start calls it too.
+// Validate returns an error if a setting is invalid, or if a security setting would have no effect, such as
+// TLS.ClientCertAuth without TLS.CAFile. Validate reads no files. [Start] calls it, so most programs don't have to.
 func (c *Config) Validate() error {
 	clients, errClients := parseEndpoints("--listen-client-urls", c.ClientURLs)
 	web, errWeb := parseEndpoints("--listen-client-http-urls", c.HTTPURLs)

@@ -68,7 +68,7 @@ type TB interface {
 	Helper()
 }
 
-// StartTest is Start for a test: an error fails the test, and the server is closed when the test ends.
+// StartTest is like [Start], but fails the test on an error, and closes the server when the test ends.
 func StartTest(t TB, config Config) *Server {
 	t.Helper()
 	s, err := Start(config)
@@ -232,8 +232,8 @@ func (s *Server) serve(listeners []listener, serveOne func(net.Listener, *tls.Co
 // inProcessURL is the endpoint of Server.Client. Any other would reach the same server.
 const inProcessURL = "http://in-process"
 
-// Backend returns the node, for requests of package kv that bypass gRPC, such as those of server.Update. While
-// authentication is enabled, they need a context from server.WithFullAccess.
+// Backend returns the underlying node, which executes the requests of package kv without gRPC. For example, pass it to
+// [server.Update]. While authentication is enabled, such requests need a context from [server.WithFullAccess].
 func (s *Server) Backend() server.Backend {
 	if s.recorder != nil {
 		return s.recorder
@@ -254,9 +254,11 @@ func (s *Server) MetricsURLs() []string { return boundURLs(s.metricsListeners) }
 // call Close, which returns the cause.
 func (s *Server) Done() <-chan struct{} { return s.running.Done() }
 
-// Close responds to the requests in progress, ends all watchers and connections, and releases the data directory. It
-// waits for those requests a little longer than the request timeout, but for a hung disk without limit. It returns the
-// failure that stopped the server, if there was one. Further calls return the same result.
+// Close responds to the requests in progress, ends all watches and connections, and releases the data directory. Close
+// waits for the requests a little longer than the request timeout. If the disk hangs, Close blocks until the disk
+// responds.
+//
+// Close returns the failure that stopped the server, if there was one. Further calls return the same result.
 func (s *Server) Close() error { return s.closeOnce() }
 
 // close stops the parts that have started, from the outside in, so that each can finish its work with the next.

@@ -48,8 +48,8 @@ type TLS struct {
 
 func (t *TLS) hasCertificate() bool { return t.CertFile != "" || t.Auto }
 
-// Load checks the settings, reads the files, and returns the configuration for a TLS listener that is not a Server's.
-// Warnings, and later failures to reload a file, go to log.
+// Load validates the settings, reads the files, and returns a TLS configuration for a listener of your own. You don't
+// need to call Load for a [Server]. Warnings, and later failures to reload a file, are written to log.
 func (t *TLS) Load(log *slog.Logger) (*tls.Config, error) {
 	if err := t.validate(nil, nil); err != nil {
 		return nil, err

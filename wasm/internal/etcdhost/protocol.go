@@ -90,18 +90,18 @@ type Result struct {
 
 // Report describes a run of a cluster.
 type Report struct {
-	// Problem says why the run is no pass, or is "". Warning describes a weakness that does not prevent one.
+	// Problem says why the run does not pass, or is "". Warning describes a weakness that does not fail the run.
 	Problem string `json:"problem"`
 	Warning string `json:"warning"`
 	// Hash covers everything that has happened in the cluster. It has 16 hexadecimal digits.
 	Hash string `json:"hash"`
 	// Steps has a line for each request, watch event and fault, with repetitions folded.
 	Steps string `json:"steps"`
-	// Scenario repeats the run in castaway run, to the same hash.
+	// Scenario is the text of a scenario file, from which "castaway run" replays the run with the same hash.
 	Scenario string `json:"scenario"`
 	// Faults describes each random fault so far.
 	Faults []string `json:"faults"`
-	// Result is for Attempt. Its format is private.
+	// Result is for internal use, as the field of the same name in Attempt. Its format is private.
 	Result string `json:"result"`
 }
 

@@ -1,6 +1,9 @@
 import { brandClasses } from "./brand.ts";
 
-/** The base class of the store's errors. Except after OutcomeUnknownError and EncodingError, nothing was written. */
+/**
+ * The base class of the store's errors. A call that throws one has written nothing, unless the error is an
+ * OutcomeUnknownError or an EncodingError.
+ */
 export class StoreError extends Error {
   override name = "StoreError";
 }
@@ -40,7 +43,10 @@ export class LeaseNotFoundError extends StoreError {
   override name = "LeaseNotFoundError";
 }
 
-/** The quota or the disk is full. Reads and deletions still work, and writes do again after reclaimSpace(). */
+/**
+ * The store has reached its quota, or the disk is full. Reads and deletions still work. Call `reclaimSpace` to allow
+ * other writes again.
+ */
 export class NoSpaceError extends StoreError {
   override name = "NoSpaceError";
 }

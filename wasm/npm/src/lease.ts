@@ -10,9 +10,12 @@ type Send<T extends Data> = (call: Call, options: CallOptions) => Promise<Reader
 /** Longer delays overflow a timer, which then fires at once. */
 const MAX_DELAY_MS = 2 ** 31 - 1;
 
-/** A timer whose end deletes the keys that were put with its ID. After that, its methods throw LeaseNotFoundError. */
+/**
+ * A lease gives keys a limited lifetime. Get one from `store.lease`, and pass its `id` to `put`. When the lease expires
+ * or is revoked, its keys are deleted, and its methods throw LeaseNotFoundError.
+ */
 export class Lease<T extends Data = string> {
-  /** A decimal integer of 64 bits, as in etcd's JSON. */
+  /** The lease's ID: a 64-bit integer in decimal digits, as in etcd's JSON API. */
   readonly id: string;
   readonly #send: Send<T>;
   readonly #storeEnded: AbortSignal;
@@ -25,7 +28,7 @@ export class Lease<T extends Data = string> {
     bindMethods(this);
   }
 
-  /** Gives the lease its full time again, once, and returns that in seconds. */
+  /** Renews the lease once, and returns its new time to live in seconds. */
   async keepAlive(options: CallOptions = {}): Promise<number> {
     const reply = await this.#send(encode.keepAlive(this.id), options);
     reply.bigint();
@@ -34,8 +37,10 @@ export class Lease<T extends Data = string> {
     return ttl;
   }
 
-  /** Renews the lease after each third of its time. It resolves when `signal` is aborted, and rejects at any error,
-   * also when the store is closed. */
+  /**
+   * Keeps renewing the lease, at intervals of a third of its time to live. The promise resolves when `signal` is
+   * aborted. It rejects if a renewal fails, or if the store is closed.
+   */
   async keepAliveUntil(signal: AbortSignal): Promise<void> {
     if (typeof signal?.aborted !== "boolean") throw invalidArgument("signal", "an AbortSignal", signal);
     while (!signal.aborted) {

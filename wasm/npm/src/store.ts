@@ -31,8 +31,18 @@ const PAGE_BYTES = 512 << 10;
 const MAX_PAGE_KEYS = 256;
 
 /**
- * A key-value store with etcd's semantics. Every call is atomic and linearizable. It returns keys and values as `T`:
- * strings, or for `store.bytes`, Uint8Arrays. Invalid arguments cause a TypeError, and all else a StoreError.
+ * A key-value store with etcd's semantics. Get one from `open`. Every call is linearizable: it takes effect atomically,
+ * at one moment between its start and its result. Each change increases the store's revision, a counter by which you
+ * can read or watch earlier states.
+ *
+ * Keys and values are returned as `T`: as strings by default, and as Uint8Arrays by `store.bytes`. An invalid argument
+ * causes a TypeError, and a failure of the store causes a StoreError.
+ *
+ * @example
+ * const store = await open("data");
+ * await store.put("greeting", "hello");
+ * console.log((await store.get("greeting"))?.value); // hello
+ * await store.close();
  */
 export class Store<T extends Data = string> {
   readonly #client: Client;
@@ -62,7 +72,7 @@ export class Store<T extends Data = string> {
     return ((await this.#send(call, options, ["revision", "signal"])).result() as ListResult<T>).kvs[0];
   }
 
-  /** Returns the keys of a range with their values, all from one revision. Without a range, it returns all. */
+  /** Returns the keys of a range with their values, all from the same revision. The default range is all keys. */
   async list(
     keys: Exclude<Keys, Data> = { prefix: "" },
     options: ListOptions & CallOptions = {},
@@ -72,8 +82,9 @@ export class Store<T extends Data = string> {
   }
 
   /**
-   * Yields the keys of a range in ascending order. Unlike `list`, it holds only a few of them in memory at a time. All
-   * come from the revision at which it begins, so it throws CompactedError if later writes push that out of the history.
+   * Yields the keys of a range in ascending order. Unlike `list`, it holds only a few keys in memory at a time. All
+   * keys come from the revision at which the iteration began. If that revision is compacted before the iteration ends,
+   * for example after many writes, the iterator throws CompactedError.
    */
   async *iterate(
     keys: Exclude<Keys, Data> = { prefix: "" },
@@ -120,8 +131,9 @@ export class Store<T extends Data = string> {
   }
 
   /**
-   * Executes a transaction. A comparison that fails is no error: `succeeded` is false. Each list may have 128 items,
-   * and a branch may change a key only once.
+   * Executes a transaction atomically. If a comparison is false, the call does not throw, but returns `succeeded:
+   * false`. Each of `compare`, `success` and `failure` may have up to 128 items, and a branch may change a key only
+   * once.
    */
   async txn(transaction: Transaction, options: CallOptions = {}): Promise<TxnResult<T>> {
     return (await this.#send(encode.txn(transaction), options)).result() as TxnResult<T>;
@@ -156,12 +168,15 @@ export class Store<T extends Data = string> {
     }
   }
 
-  /** Starts to watch a key or a range. */
+  /** Starts to watch a key or a range for changes. Read the events with `for await`. */
   watch(keys: Keys, options: WatchOptions = {}): Watch<T> {
     return new Watch(this.#client, this.#decode, keys, options);
   }
 
-  /** Grants a lease for `ttl` seconds, but for at least 2. Its time also runs while the store is closed. */
+  /**
+   * Grants a lease that expires after `ttl` seconds unless it is renewed. A `ttl` below 2 is raised to 2. The time
+   * keeps running while the store is closed.
+   */
   async lease(ttl: number, options: CallOptions = {}): Promise<Lease<T>> {
     return this.#lease((await this.#send(encode.grant(ttl), options)).bigint());
   }
@@ -178,8 +193,8 @@ export class Store<T extends Data = string> {
   }
 
   /**
-   * Discards all history, frees its space on the disk, and allows writes again after a NoSpaceError. It needs space for
-   * one copy of the remaining keys. If it fails, the history may be gone all the same.
+   * Discards all history, frees its disk space, and allows writes again after a NoSpaceError. The disk must have room
+   * for one copy of the remaining keys. The history may be discarded even if the call fails.
    */
   async reclaimSpace(options: CallOptions = {}): Promise<void> {
     await this.#send(encode.reclaim(), options);
@@ -194,13 +209,14 @@ export class Store<T extends Data = string> {
   }
 
   /**
-   * Fills a store that has never been written to from the result of `exportSnapshot`, completely or not at all. It
-   * throws InvalidRequestError for any other store, and for a damaged snapshot.
+   * Atomically fills a new store from the result of `exportSnapshot`. It throws InvalidRequestError if the store has
+   * ever been written to, or if the snapshot is damaged.
    */
   async importSnapshot(snapshot: Uint8Array | ArrayBuffer, options: CallOptions = {}): Promise<void> {
     await this.#send(encode.import(snapshot), options);
   }
 
+  /** Returns the store's current revision, the revision of its last compaction, its size and its quota. */
   async status(options: CallOptions = {}): Promise<StoreStatus> {
     const reply = await this.#send(encode.status(), options);
     const [compactedRevision, size, quota] = [
@@ -212,10 +228,11 @@ export class Store<T extends Data = string> {
   }
 
   /**
-   * Waits for the requests that have been sent, and releases the store. An `update` that has not sent its write yet
-   * fails. Watches end, even if you have not read all their events. If the store has failed, it is released all the
-   * same, and this throws the cause. Not calling it loses no data. Others who have opened the same store can
-   * continue to use it.
+   * Waits for the requests that have been sent, and closes the store. An `update` that has not sent its write yet
+   * fails. Watches end, even if they have unread events. If the store failed earlier, `close` still releases it, and
+   * throws the cause of the failure.
+   *
+   * Other callers of `open` can continue to use the same store. A program that exits without `close` loses no data.
    */
   close(): Promise<void> {
     return this.#client.close();

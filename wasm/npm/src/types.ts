@@ -18,47 +18,59 @@ export interface KeyValue<T extends Data = string> {
   lease?: string;
 }
 
+/** The options of `open`. */
 export interface OpenOptions {
   /** Acknowledges a write before it is synced, so a power failure may lose the latest writes. The default is false. */
   noSync?: boolean | undefined;
   /** The size limit of the store in bytes, including its history. All of it is in memory. The default is 256 MiB. */
   quota?: number | undefined;
   /**
-   * How many revisions stay readable at least, even if writes then fail for lack of space. Infinity keeps all. Without
-   * this option, the store keeps 10,000, or fewer if they are large.
+   * The minimum number of recent revisions that stay readable. The store keeps them even if writes then fail for lack
+   * of space. Infinity keeps all revisions. By default, the store keeps 10,000 revisions, or fewer if they are large.
    */
   history?: number | undefined;
   /** Opens a directory even if the host can't lock it. Then you must make sure that nobody else opens it. */
   allowUnlocked?: boolean | undefined;
 }
 
+/** The options that every request accepts. */
 export interface CallOptions {
-  /** Rejects the call with the signal's reason, or with OutcomeUnknownError if it is a write that has been sent. */
+  /**
+   * Aborts the call, which then rejects with the signal's reason. A write that has already been sent rejects with
+   * OutcomeUnknownError instead, because it may still take effect.
+   */
   signal?: AbortSignal | undefined;
 }
 
+/** The options of `store.get`. */
 export interface GetOptions {
   /** Reads the store as of this revision instead of the newest. */
   revision?: number | undefined;
 }
 
+/** The options of `store.list`, and of a `get` in a transaction. */
 export interface ListOptions extends GetOptions {
   /** The maximum number of keys to return. */
   limit?: number | undefined;
-  /** The default is "key". */
+  /** The field by which the results are sorted. The default is "key". */
   sortBy?: "key" | "version" | "createRevision" | "modRevision" | "value" | undefined;
   descending?: boolean | undefined;
-  /** Returns empty values. */
+  /** Omits the values: each result has an empty `value`. */
   keysOnly?: boolean | undefined;
 }
 
 export type IterateOptions = Pick<ListOptions, "revision" | "keysOnly">;
 
+/** The options of `store.put`. */
 export interface PutOptions {
-  /** The ID of a lease whose end deletes the key. Without one, the key is detached from the lease that it had. */
+  /**
+   * The ID of the lease to attach the key to. The key is deleted when that lease expires or is revoked. A put without
+   * this option detaches the key from its previous lease.
+   */
   lease?: string | undefined;
 }
 
+/** The options of `store.watch`. */
 export interface WatchOptions extends CallOptions {
   /** The first revision whose events are reported. The default is the next one. */
   from?: number | undefined;
@@ -92,12 +104,13 @@ export interface Transaction {
   failure?: readonly Operation[] | undefined;
 }
 
-/** `revision` is the store's revision after the request, here and in the other results. */
+/** The result of a put. In every kind of result, `revision` is the store's revision after the request. */
 export interface PutResult {
   type: "put";
   revision: number;
 }
 
+/** The result of `store.list`, or of a `get` in a transaction. */
 export interface ListResult<T extends Data = string> {
   type: "get";
   revision: number;
@@ -108,12 +121,14 @@ export interface ListResult<T extends Data = string> {
   more: boolean;
 }
 
+/** The result of a deletion. `deleted` is the number of keys that were deleted. */
 export interface DeleteResult {
   type: "delete";
   revision: number;
   deleted: number;
 }
 
+/** The result of a transaction. `succeeded` is true if all comparisons held, so that `success` was executed. */
 export interface TxnResult<T extends Data = string> {
   type: "txn";
   revision: number;
@@ -131,10 +146,14 @@ export type OperationResult<T extends Data = string> =
 /** A change of a key. Its revision is `modRevision`. A deletion has an empty value. */
 export interface WatchEvent<T extends Data = string> extends KeyValue<T> {
   type: "put" | "delete";
-  /** The key before the change, if that was requested, and the key existed and has not been compacted. */
+  /**
+   * The key and its value before the change. It is set only if the watch has the option `previous`, the key existed,
+   * and that state has not been compacted.
+   */
   previous?: KeyValue<T>;
 }
 
+/** The result of `lease.timeToLive`. `grantedTtl` is the full time to live, in seconds. */
 export interface LeaseStatus<T extends Data = string> {
   /** The remaining time in whole seconds, rounded down. */
   ttl: number;
@@ -142,6 +161,7 @@ export interface LeaseStatus<T extends Data = string> {
   keys: T[];
 }
 
+/** The result of `store.status`. */
 export interface StoreStatus {
   revision: number;
   /** The revision of the last compaction, or 0. Earlier ones can't be read. */

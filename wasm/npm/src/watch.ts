@@ -5,9 +5,11 @@ import { checkFields, checkInteger, encode, toSpan } from "./encode.ts";
 import type { Data, Keys, WatchEvent, WatchOptions } from "./types.ts";
 
 /**
- * The changes of some keys, each exactly once and in the order of their revisions. A watch starts before any later call
- * resolves, and ends with `break`, `return()`, its signal or the store. Unread events wait in the store's history, so a
- * reader that falls behind a compaction gets CompactedError.
+ * An async iterator over the changes of the watched keys. It yields each change exactly once, in revision order.
+ *
+ * A watch is active before any later call on the store resolves. It ends when you leave the loop, call `return()`,
+ * abort its signal, or close the store. Unread events are kept only in the store's history, so a reader that falls
+ * behind a compaction gets CompactedError.
  */
 export class Watch<T extends Data = string> implements AsyncIterableIterator<WatchEvent<T>> {
   readonly #subscription: Subscription;

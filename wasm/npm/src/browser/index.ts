@@ -10,7 +10,7 @@ import { destroyShared, SharedConnection } from "./shared.ts";
 export * from "../api.ts";
 export { NoStorageError } from "./errors.ts";
 
-/** The additional options are for pages whose bundler or security policy needs them. */
+/** The options of `open` in a browser. Set `wasm` and `worker` only if your bundler or security policy needs them. */
 export interface BrowserOptions extends OpenOptions {
   /** The URL of the package's file `castaway/node.wasm`, or that module compiled. */
   wasm?: string | URL | WebAssembly.Module | undefined;

@@ -22,8 +22,10 @@ export interface ClusterOptions extends NodeOptions, FaultOptions {
 }
 
 /**
- * Starts a single node in memory. It uses the timers that are global now: with fake ones, it responds without any time
- * passing, and its leases expire when the test advances them.
+ * Starts a single etcd-compatible node in memory, without faults. Connect with `new Etcd3(node.options())`.
+ *
+ * The node uses the global timers as they are at this call, so install fake timers first. With fake timers, the node
+ * responds without any time passing, and leases expire when the test advances the clock.
  */
 export async function startNode(options: NodeOptions = {}): Promise<Server> {
   checkKeys(options, ["port"]);
@@ -31,8 +33,9 @@ export async function startNode(options: NodeOptions = {}): Promise<Server> {
 }
 
 /**
- * Starts a simulated cluster with etcd's timing, and resolves when it has a leader. It uses the timers that are global
- * now, real or fake. By default, it has no random faults.
+ * Starts a simulated cluster with etcd's timeouts, and resolves when the cluster has a leader. By default, there are no
+ * random faults: inject your own with `cluster.do`. The cluster uses the global timers as they are at this call, so
+ * install any fake timers first.
  */
 export async function startCluster(options: ClusterOptions = {}): Promise<Cluster> {
   checkKeys(options, ["members", "seed", "randomFaults", "with", "without", "port"]);

@@ -4,11 +4,16 @@ import type { ClusterConfig } from "./protocol.ts";
 export interface FaultOptions {
   /** The number of members, from 1 to 9. The default is 3. */
   members?: number;
-  /** Whether to inject the seed's random faults, until waitForFaults or endFaults. */
+  /**
+   * Whether to inject random faults, until `waitForFaults` or `endFaults` ends them. The seed determines the faults.
+   * The default is true for `run`, and false for `startCluster`.
+   */
   randomFaults?: boolean;
-  /** Kinds of random faults that the program need not survive, such as "compaction". */
+  /** Turns off kinds of random faults that your program does not have to survive, such as "compaction". */
   without?: string[];
-  /** Further kinds of random faults: "key-deletion", "restore", "wipe", "replacement" or "overload". */
+  /**
+   * Turns on kinds of faults that are off by default: "key-deletion", "restore", "wipe", "replacement" or "overload".
+   */
   with?: string[];
 }
 

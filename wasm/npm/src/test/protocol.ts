@@ -105,18 +105,18 @@ export interface CallOptions {
 
 /** Report describes a run of a cluster. */
 export interface Report {
-  /** Problem says why the run is no pass, or is "". Warning describes a weakness that does not prevent one. */
+  /** Problem says why the run does not pass, or is "". Warning describes a weakness that does not fail the run. */
   problem: string;
   warning: string;
   /** Hash covers everything that has happened in the cluster. It has 16 hexadecimal digits. */
   hash: string;
   /** Steps has a line for each request, watch event and fault, with repetitions folded. */
   steps: string;
-  /** Scenario repeats the run in castaway run, to the same hash. */
+  /** Scenario is the text of a scenario file, from which "castaway run" replays the run with the same hash. */
   scenario: string;
   /** Faults describes each random fault so far. */
   faults: string[];
-  /** Result is for Attempt. Its format is private. */
+  /** Result is for internal use, as the field of the same name in Attempt. Its format is private. */
   result: string;
 }
 

@@ -15,33 +15,39 @@ import { VirtualTime } from "./virtual-time.ts";
 /** The options of run. Random faults are on by default. */
 export interface RunOptions extends FaultOptions {
   /**
-   * Tests the seeds from 0 to this number minus 1. The default is 20. CASTAWAY_SEEDS, CASTAWAY_FIRST_SEED,
-   * CASTAWAY_SHARD and CASTAWAY_FOR take precedence.
+   * The number of seeds to test, starting at 0. The default is 20. The environment variables CASTAWAY_SEEDS,
+   * CASTAWAY_FIRST_SEED, CASTAWAY_SHARD and CASTAWAY_FOR take precedence.
    */
   seeds?: number;
   /** Tests only this seed. CASTAWAY_SEED takes precedence. */
   seed?: number;
   /**
-   * The milliseconds of virtual time after which a seed hangs. By default, it hangs after two hours, or after
-   * 15 minutes if it has made 10,000 calls.
+   * How long the test may take for one seed before it is reported as hung, in milliseconds of virtual time. The default
+   * is two hours, or 15 minutes once the test has made more than 10,000 calls.
    */
   timeout?: number;
-  /** Stops the run, and restores the globals. Pass the test's own, so that its timeout does that. */
+  /**
+   * Aborts the run, and restores the real timers and other globals. Pass your test runner's signal, so that a test that
+   * times out does not affect the next one.
+   */
   signal?: AbortSignal;
 }
 
 /** What run has tested. */
 export interface RunResult {
-  /** Says what the program has experienced. */
+  /** A text for the test's log that summarizes what was tested, followed by any warnings. */
   summary: string;
-  /** The hash of each seed that has passed, by seed. */
+  /** Maps each seed that passed to a hash of its run. A deterministic test gets the same hashes each time. */
   hashes: Map<number, string>;
 }
 
-/** How a seed has failed: the test has thrown an error, it has not ended, or Castaway is to blame. */
+/**
+ * How a seed failed: the test threw an error ("failed"), the test did not end in time ("hung"), or Castaway itself has
+ * a bug ("bug").
+ */
 export type Outcome = "failed" | "hung" | "bug";
 
-/** The error of run if a seed fails. Its cause is what the test has thrown. */
+/** The error with which `run` rejects if a seed fails. Its `cause` is the error that the test threw. */
 export class SeedError extends Error {
   override name = "SeedError";
 
@@ -51,7 +57,7 @@ export class SeedError extends Error {
     cause: unknown,
     readonly seed: number,
     readonly outcome: Outcome,
-    /** The file for `castaway run`, unless it could not be saved. */
+    /** The path of a file that `castaway run` can replay. It is undefined if the file could not be saved. */
     readonly scenarioFile?: string,
   ) {
     super(message, cause === undefined ? {} : { cause });
@@ -73,17 +79,23 @@ let previousRun: Promise<unknown> = Promise.resolve();
 const withinSeed = new AsyncLocalStorage<VirtualTime>();
 
 /**
- * Calls `test` with a new cluster for each seed, in virtual time and with the random faults of that seed, and then
- * checks the cluster. It rejects with a SeedError for the first seed that fails, with as few faults as cause the same
- * failure. It also rejects if nothing was tested: if each seed sends no request, ends before its first fault, or lacks
- * a fault of the test's choice. For a test without faults, pass `{ randomFaults: false }`.
+ * Tests a program under random faults. For each seed, `run` starts a new cluster, calls `test`, and then checks the
+ * cluster. A seed is a number that determines all faults and delays, so that you can repeat a run that failed.
  *
- * While a seed runs, the global timers, Date, performance.now and Math.random are its own. Timers that the test leaves
- * behind never fire, so it need not close its clients, and an assertion on a request that it does not await never runs.
+ * `run` rejects with a SeedError for the first seed that fails, and names the few faults that suffice to cause the
+ * failure. It also rejects if no seed tested anything. A seed tests nothing if the test sends no request, ends before
+ * the first fault, or asks for a fault that never happens. For a test without faults, pass `{ randomFaults: false }`.
  *
- * Virtual time does not wait for real I/O. `process.uptime()` and `Intl` keep the real clock, and `node:crypto` is not
- * seeded. An aborted timer of `node:timers/promises` rejects with the signal's reason instead of an AbortError. An
- * endless loop that waits for no timer or request can't be interrupted, unless it polls Date.now or performance.now.
+ * The test runs in virtual time: a simulated clock jumps to the next timer, so waiting costs no real time. While a seed
+ * runs, the global timers, Date, performance.now and Math.random are replaced. This has some consequences:
+ *
+ *   - Timers never fire after `test` has ended, so you don't have to close clients. But await every request, or the
+ *     assertions that follow it never run.
+ *   - Virtual time does not wait for real I/O.
+ *   - `process.uptime()` and `Intl` keep the real clock, and `node:crypto` is not seeded.
+ *   - An aborted timer of `node:timers/promises` rejects with the signal's reason instead of an AbortError.
+ *   - An endless loop that waits for no timer or request can't be interrupted, unless it polls Date.now or
+ *     performance.now.
  */
 export function run(test: Test, options: RunOptions = {}): Promise<RunResult> {
   if (withinSeed.getStore()) return Promise.reject(new Error("castaway/test: run is called within a seed"));

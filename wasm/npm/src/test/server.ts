@@ -17,7 +17,7 @@ export interface ClientOptions {
 /** Matches the address of a member that has no port. */
 const IN_PROCESS_ADDRESS = /^s([1-9]\d?)\.castaway\.invalid:2379$/;
 
-/** A single node, or the base of a cluster. */
+/** An etcd-compatible server inside the test's process. `startNode` returns one, and Cluster extends it. */
 export class Server {
   /** The URL of each member. Without the option `port`, only the clients of `options()` can reach them. */
   readonly endpoints: string[] = [];
@@ -50,9 +50,12 @@ export class Server {
   }
 
   /**
-   * Returns the options for a new client, which reaches the members without a socket. To faults, the clients are c1,
-   * c2 and so on, in the order of these calls and of connections to ports. The options include a keep-alive; to test
-   * your own, take only `channelFactoryOverride`.
+   * Returns the options for a new client, as in `new Etcd3(server.options())`. The client reaches the members without a
+   * socket. Reports and `cluster.do` call the clients c1, c2 and so on. Each call of `options`, and each connection to
+   * a port, takes the next name.
+   *
+   * The options enable gRPC keep-alives. To test your program's own keep-alive settings, take only
+   * `channelFactoryOverride` from `grpcOptions`.
    */
   options(): ClientOptions {
     const client = this.nextClientName();
@@ -103,7 +106,10 @@ export class Server {
     return `127.0.0.1:${(listener.address() as AddressInfo).port}`;
   }
 
-  /** Stops the server, and drops its data. Calls fail with gRPC's code UNAVAILABLE. It needs no time to pass. */
+  /**
+   * Stops the server, and discards its data. Clients' calls then fail with gRPC's code UNAVAILABLE. You can await
+   * `close` without advancing fake timers.
+   */
   async close(): Promise<void> {
     this.engine.close();
     for (const socket of this.sockets) socket.destroy();
@@ -150,24 +156,26 @@ export class Cluster extends Server {
   }
 
   /**
-   * Returns the options for a client that no random fault touches, for a test's setup and its checks. Each request
-   * waits while the cluster has no quorum, and then takes effect exactly once.
+   * Returns the options for a client that random faults do not affect. Use that client to set up a test and to check
+   * the results. Each of its requests waits until the cluster has a quorum, and then takes effect exactly once.
    */
   reliableOptions(): ClientOptions {
     return this.optionsFor("reliable");
   }
 
   /**
-   * Lets the random faults continue until a minute after the first request, and then ends them, except for one that
-   * never heals. An outage that outlasts a long lease can take longer.
+   * Waits until one minute after the first request, and then ends the random faults. The wait is longer if an outage is
+   * in progress that is meant to outlast a long lease. A permanent fault, such as "silent-member", stays in effect,
+   * because a correct program recovers in spite of it.
    */
   async waitForFaults(): Promise<void> {
     await this.engine.execute({ op: "waitForFaults" });
   }
 
   /**
-   * Calls waitForFaults, and then `check`, every 100 ms until it does not throw. If that takes longer than `limit`
-   * milliseconds, it rejects with the last error. A call that takes ten seconds counts as failed.
+   * Checks that the program recovers from the faults. It calls `waitForFaults`, and then calls `check` every 100 ms
+   * until `check` does not throw. If `check` still fails after `limit` milliseconds, the promise rejects with the last
+   * error. A call of `check` that takes ten seconds counts as failed.
    */
   async eventually(limit: number, check: () => unknown): Promise<void> {
     await this.waitForFaults();
@@ -190,14 +198,15 @@ export class Cluster extends Server {
     }
   }
 
-  /** Ends all faults now, even one that never heals. The cluster and its clients may need a few seconds to recover. */
+  /** Ends all faults now, including permanent ones. The cluster and its clients may need a few seconds to recover. */
   async endFaults(): Promise<void> {
     await this.engine.execute({ op: "endFaults" });
   }
 
   /**
-   * Describes the run so far. It rejects if the cluster has violated one of etcd's guarantees, which is a bug of
-   * Castaway, if no client has sent a request, or if a fault of `do` has not happened. It needs no time to pass.
+   * Checks the run so far, and returns a report on it. It rejects if no client sent a request, or if a fault passed to
+   * `do` never happened. It also rejects if the cluster violated one of etcd's guarantees, which is a bug in Castaway.
+   * You can await `check` without advancing fake timers.
    */
   async check(): Promise<Report> {
     const report = await this.report();
