@@ -1,14 +1,14 @@
 package rafttest_test
 
 import (
-	"testing"
-
 	"github.com/castaway-kv/castaway/rafttest"
+	raft "github.com/castaway-kv/castaway/rafttest/internal/rafts/mutex"
 )
 
+// This tests a Raft in the style of MIT's labs. Replace raft.Make with the function Make of your own lab, and omit
+// Seeds to get the default of 500 runs.
 func ExampleRun() {
-	var t *testing.T // the parameter of your test function
-	var Make any     // the function Make of your lab
+	t := exampleT // in your code, t is the parameter of the test function
 
-	rafttest.Run(t, rafttest.Labrpc(Make), rafttest.Seeds(100), rafttest.Members(5))
+	rafttest.Run(t, rafttest.Labrpc(raft.Make), rafttest.Members(3), rafttest.Seeds(2))
 }

@@ -1,6 +1,7 @@
 package sourcetest
 
 import (
+	"go/doc"
 	"go/token"
 	"go/types"
 	"path"
@@ -32,6 +33,33 @@ func TestGuidesImportOnlyStablePackages(t *testing.T) {
 		for _, match := range importPath.FindAllStringSubmatch(read(t, name), -1) {
 			if !slices.Contains(stable, match[1]) {
 				t.Errorf("%s imports %s, which docs/README.md does not list as used in guides", name, match[1])
+			}
+		}
+	}
+}
+
+// Each package that guides use has an example, and go test runs all of its examples. An example that needs a
+// *testing.T has no output to compare, so a test with the same name must call it.
+func TestPackagesInGuidesHaveExamples(t *testing.T) {
+	files := repositoryFiles(t)
+	for _, dir := range documentedPackages(t, "used in guides") {
+		var examples []*doc.Example
+		var sources strings.Builder
+		for _, name := range files {
+			if strings.HasPrefix(name, dir+"/example") && strings.HasSuffix(name, "_test.go") {
+				source := read(t, name)
+				sources.WriteString(source)
+				examples = append(examples, doc.Examples(parse(t, token.NewFileSet(), name, source))...)
+			}
+		}
+
+		if len(examples) == 0 && dir != "rafttest/shim" { // only generated code imports the shim
+			t.Errorf("%s has no example: add one to example_test.go", dir)
+		}
+		for _, example := range examples {
+			name := "Example" + example.Name
+			if example.Output == "" && !strings.Contains(sources.String(), "\t"+name+"()\n") {
+				t.Errorf("%s: %s never runs: add an Output comment, or call it from Test%[2]s", dir, name)
 			}
 		}
 	}
