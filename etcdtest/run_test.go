@@ -164,7 +164,7 @@ var subjects = map[string]subject{
 		},
 		after: func(t *testing.T) {
 			if seedsSeen.Load() == 0 {
-				t.Error("no seed ran")
+				t.Error("no seed has run")
 			}
 		},
 	},

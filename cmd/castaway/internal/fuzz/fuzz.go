@@ -72,7 +72,7 @@ Exit status:
   2  invalid input
   5  a file can't be read or written`,
 		Example: `  # Watch the fuzzer find a known bug.
-  castaway fuzz --bug commit-old-term --for 1m
+  castaway fuzz --bug quorum-miscounted --for 1m
 
   # Search for ten minutes, and save the results.
   castaway fuzz --for 10m --out campaign`,

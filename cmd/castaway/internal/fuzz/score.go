@@ -40,7 +40,7 @@ passes without it. If the first three searches miss a bug, the rest are skipped.
 The table shows how many searches found each bug, and which property it violated
 most often. It also has the medians of the runs, the CPU seconds, and the lines
 of the shrunk scenario.`,
-		Example: `  castaway fuzz score --bug commit-old-term --starts 3`,
+		Example: `  castaway fuzz score --bug quorum-miscounted --starts 3`,
 		Args:    cli.ArgCount(0, 0),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if s.bug != "" {

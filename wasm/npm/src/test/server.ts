@@ -182,10 +182,7 @@ export class Cluster extends Server {
     for (const began = Date.now(); ; await new Promise((resolve) => setTimeout(resolve, 100))) {
       let timer: ReturnType<typeof setTimeout> | undefined;
       const timeout = new Promise((_, reject) => {
-        timer = setTimeout(
-          () => reject(new Error("castaway/test: eventually: the check timed out")),
-          10_000,
-        );
+        timer = setTimeout(() => reject(new Error("castaway/test: eventually: the check timed out")), 10_000);
       });
       try {
         await Promise.race([check(), timeout]);

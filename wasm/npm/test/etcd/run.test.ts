@@ -374,9 +374,7 @@ test("a failure mentions a real timer, if the program has set one", async () => 
 test("a client that bypasses the channel gets an explanation", async () => {
   const auth = { username: "a", password: "b" };
   const program = (cluster: Cluster) => new Etcd3({ ...cluster.options(), auth }).get("a");
-  await expect(run(program, once)).rejects.toThrow(
-    /^castaway.test: a client looked up .* the option auth/,
-  );
+  await expect(run(program, once)).rejects.toThrow(/^castaway.test: a client looked up .* the option auth/);
 });
 
 test("a seed is not blamed for a lookup by the client of an earlier one", async () => {
