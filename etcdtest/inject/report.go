@@ -126,11 +126,11 @@ func FormatPass[R resultPointer](passed []R) string {
 
 	text += fmt.Sprint("\nSeeds in which the outcome of a write was unknown: ", seedsWith.UnknownOutcomes)
 	if seedsWith.Leases > 0 {
-		text += fmt.Sprintf("\nSeeds in which a session was lost: %d of %d with one",
+		text += fmt.Sprintf("\nSeeds in which a session was lost: %d of the %d that had a session",
 			seedsWith.SessionsLost, seedsWith.Leases)
 	}
 	if seedsWith.Watches > 0 {
-		text += fmt.Sprintf("\nSeeds in which a watch was compacted: %d of %d with one",
+		text += fmt.Sprintf("\nSeeds in which a watch was compacted: %d of the %d that had a watch",
 			seedsWith.WatchesCompacted, seedsWith.Watches)
 	}
 	return text

@@ -14,5 +14,5 @@
 //     Only a level with the feature NoRetry is won by the first failure.
 //
 // Hints come from a breadth-first search. It merges positions that differ only in the phase of their timers, so finding
-// no win is evidence, not proof. docs/teach/lessons.md says how to write a level.
+// no win is evidence, not proof. docs/reference/lesson-format.md says how to write a level.
 package level

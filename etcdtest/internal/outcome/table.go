@@ -59,7 +59,7 @@ var (
 var (
 	BrokenConnection = add(Outcome{
 		Name: "broken connection", Class: Ambiguous, Needs: Request,
-		Text: "gRPC's `Unavailable`, at any time",
+		Text: "a request fails with gRPC's code `Unavailable`, which can happen at any time",
 		Err:  status.Error(codes.Unavailable, "error reading from server: EOF"),
 	})
 	OwnDeadline = add(Outcome{
@@ -69,32 +69,32 @@ var (
 	})
 	Timeout = add(Outcome{
 		Name: "timeout", Class: Ambiguous, Needs: Unrepeated | Patient, Kind: faults.Crash,
-		Text: "etcd gives up after 7 s",
+		Text: "etcd gives up on a request after 7 seconds",
 		Err:  rpctypes.ErrGRPCTimeout,
 	})
 	LeaderFailed = add(Outcome{
 		Name: "timeout at a new leader", Class: Ambiguous, Needs: Proposal | Unrepeated | Patient, Kind: faults.Crash,
-		Text: "the same, at a member that has just been elected",
+		Text: "a request times out at a member that was just elected",
 		Err:  rpctypes.ErrGRPCTimeoutDueToLeaderFail,
 	})
 	PeerLost = add(Outcome{
 		Name: "timeout without peers", Class: Ambiguous, Needs: Proposal | Unrepeated | Patient, Kind: faults.Partition,
-		Text: "the same, at a member that can't reach the leader or a quorum",
+		Text: "a request times out at a member that can't reach the leader or a quorum",
 		Err:  rpctypes.ErrGRPCTimeoutDueToConnectionLost,
 	})
 	NoLeader = add(Outcome{
 		Name: "missing leader", Class: Refusal, Needs: RequiresLeader, Kind: faults.QuorumLoss,
-		Text: "a request with `WithRequireLeader` finds none",
+		Text: "a request with `WithRequireLeader` reaches a member that has no leader",
 		Err:  rpctypes.ErrGRPCNoLeader,
 	})
 	LeaderChanged = add(Outcome{
 		Name: "leader change", Class: Refusal, Needs: Linearizable | Unrepeated, Kind: faults.Crash,
-		Text: "a transaction that only reads meets an election",
+		Text: "the leader changes during a read-only transaction",
 		Err:  rpctypes.ErrGRPCLeaderChanged,
 	})
 	ProposalDropped = add(Outcome{
 		Name: "dropped proposal", Class: Refusal, Needs: Proposal | Unrepeated, Kind: faults.Transfer,
-		Text: "the leader is handing over",
+		Text: "a write arrives while the leader is transferring its leadership",
 		Err:  status.Error(codes.Unknown, "raft proposal dropped"),
 	})
 	TooManyRequests = add(Outcome{
@@ -126,7 +126,7 @@ var (
 	})
 	MissingPrevKV = add(Outcome{
 		Name: "missing PrevKv", Needs: PrevKV, Kind: faults.Compaction,
-		Text: "an event lacks the previous pair, which has been compacted",
+		Text: "an event lacks the key's previous value, because that was compacted",
 	})
 	LeaderlessWatch = add(Outcome{
 		Name: "leaderless watch", Needs: Watch | RequiresLeader, Kind: faults.QuorumLoss,
@@ -135,7 +135,7 @@ var (
 	})
 	SilentWatch = add(Outcome{
 		Name: "silent watch", Kind: faults.IsolatedMember,
-		Text: "a watch gets nothing for good, unless it requires a leader and has a gRPC keep-alive",
+		Text: "a watch never gets another event, unless it requires a leader and has a gRPC keep-alive",
 	})
 )
 
@@ -147,7 +147,7 @@ var (
 	})
 	ExtendedLease = add(Outcome{
 		Name: "extended lease", Needs: Expiring, Kind: faults.Transfer,
-		Text: "a lease outlives its TTL, because each new leader starts it again",
+		Text: "a lease outlives its TTL, because each new leader resets its timer",
 	})
 	LostSession = add(Outcome{
 		Name: "lost session", Needs: Session, Kind: faults.LeaseOutage,
@@ -179,7 +179,7 @@ var (
 	})
 	Replaced = add(Outcome{
 		Name: "replaced member", Kind: faults.Replacement,
-		Text: "an endpoint is gone for good, and the member list has a new one",
+		Text: "an endpoint is permanently gone, and the member list has a new one",
 	})
 )
 

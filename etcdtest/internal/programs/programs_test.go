@@ -23,8 +23,8 @@ var (
 	explore = flag.Bool("explore", false, "use Explore instead of Run")
 )
 
-// check runs a test with a few seeds, or with -explore under a few schedules. -castaway.seeds and -castaway.max-schedules
-// select more.
+// check runs a test with a few seeds, or with -explore under a few schedules. -castaway.seeds and
+// -castaway.max-schedules select more.
 func check(t *testing.T, test func(*testing.T, *etcdtest.Cluster)) {
 	t.Helper()
 	seeds := 10

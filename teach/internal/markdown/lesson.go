@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// Lesson is the parsed Markdown text of a lesson. docs/teach/lessons.md has a template. A comment at the end of a
-// section has these lines:
+// Lesson is the parsed Markdown text of a lesson. docs/reference/lesson-format.md has a template.
+// A comment at the end of a section has these lines:
 //
 //	show MOVE; MOVE     in a level: the shortest win
 //	with CHANGE         how the section's run differs from the lesson's scenario

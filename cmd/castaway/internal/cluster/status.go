@@ -10,7 +10,7 @@ import (
 	"github.com/castaway-kv/castaway/raftsim"
 )
 
-// clusterStatus is the response to GET /status. docs/test/any-language.md describes its fields.
+// clusterStatus is the response to GET /status. docs/reference/cluster.md describes its fields.
 type clusterStatus struct {
 	Seed         uint64            `json:"seed"`
 	Seconds      float64           `json:"seconds"`
