@@ -17,6 +17,7 @@ import (
 
 var testAssets = fstest.MapFS{
 	"index.html":            {Data: []byte("<!doctype html>")},
+	"docs/index.html":       {Data: []byte("guides")},
 	"castaway.wasm":         {Data: []byte("\x00asm")},
 	"assets/index-1a2b.js":  {Data: []byte("void 0")},
 	"icons/castaway-32.png": {Data: []byte("\x89PNG")},
@@ -50,6 +51,7 @@ func TestSite(t *testing.T) {
 	tests := []struct{ path, contentType, body, cache string }{
 		{"/", "text/html; charset=utf-8", "<!doctype html>", "no-cache"},
 		{"/index.html", "text/html; charset=utf-8", "<!doctype html>", "no-cache"},
+		{"/docs/", "text/html; charset=utf-8", "guides", "no-cache"},
 		{"/castaway.wasm", "application/wasm", "\x00asm", "no-cache"},
 		{"/assets/index-1a2b.js", "text/javascript; charset=utf-8", "void 0", "public, max-age=31536000, immutable"},
 		{"/icons/castaway-32.png", "image/png", "\x89PNG", "no-cache"},

@@ -2,7 +2,6 @@ package play
 
 import (
 	"bytes"
-	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"io/fs"
@@ -100,7 +99,10 @@ func (s staticSite) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 
-	name := cmp.Or(strings.TrimPrefix(r.URL.Path, "/"), "index.html")
+	name := strings.TrimPrefix(r.URL.Path, "/")
+	if name == "" || strings.HasSuffix(name, "/") {
+		name += "index.html"
+	}
 	file, ok := s[name]
 	if !ok {
 		http.Error(w, "this page does not exist: the playground is at /", http.StatusNotFound)
