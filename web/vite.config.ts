@@ -2,6 +2,7 @@ import { statSync } from "node:fs";
 import { defineConfig } from "vite";
 import { supportedBrowsers } from "./build/browsers.ts";
 import { contentSecurityPolicy } from "./build/csp.ts";
+import { emitDocs } from "./build/docs/plugin.ts";
 import { inlineFrontCss } from "./build/inline-css.ts";
 import { precache } from "./build/precache.ts";
 import { prerenderFrontPage } from "./build/prerender.ts";
@@ -22,7 +23,9 @@ export default defineConfig({
     supportedBrowsers(),
     contentSecurityPolicy(),
     precache(),
+    // These come after precache, so that the service worker does not download their pages.
     emitSubpages(),
+    emitDocs(),
   ],
   build: {
     modulePreload: { polyfill: false },

@@ -67,7 +67,11 @@ page: web/dist/index.html
 web/src/lessons/texts.ts: teach/lessons/en $(wildcard teach/lessons/en/*.md teach/exercises/*.task)
 	$(Q)go generate ./teach/internal/lessonsgen
 
-web/dist/index.html: $(WEB_DEPENDENCIES) $(ENGINE) \
+# The site shows the guides, and the source files that they link to. The last build tells which those are.
+SOURCE_PAGES := $(subst /dot-,/.,$(shell find web/dist/docs/source -name '*.html' 2>/dev/null))
+DOCS := $(shell find docs *.md) $(wildcard $(SOURCE_PAGES:web/dist/docs/source/%.html=%))
+
+web/dist/index.html: $(WEB_DEPENDENCIES) $(ENGINE) $(DOCS) \
 		$(shell find web/{*.html,vite.config.ts,tsconfig.json,public,src,build} wasm/npm/src examples teach kv/figure -type f ! -name '*.go')
 	@echo "build web/dist"
 	$(Q)$(WEB) build -- --logLevel warn

@@ -1,4 +1,5 @@
 import { createServer, type Plugin } from "vite";
+import type { DocsPage, NavSection } from "../src/docs/types.ts";
 
 /** The prerendered content and link preview metadata of a bug or lesson. */
 export interface Subpage {
@@ -15,6 +16,7 @@ export interface Subpage {
 interface Prerenderer {
   prerender(): string;
   subpages(): Subpage[];
+  prerenderDocs(page: DocsPage, navigation: NavSection[]): string;
 }
 
 let prerenderer: Promise<Prerenderer> | undefined;
@@ -58,22 +60,31 @@ export function emitSubpages(): Plugin {
 }
 
 /** Derives the HTML of a subpage from its parent page. */
-function subpageHtml(parent: string, { name, title, description, html }: Subpage): string {
+function subpageHtml(parent: string, subpage: Subpage): string {
+  return fillPage(parent, subpage, "../").replace('<html lang="en"', `$& data-part="${subpage.name}"`);
+}
+
+/** Puts content and metadata into an empty page. URLs that begin with ./ get `root`, the way up to the site's root. */
+export function fillPage(
+  parent: string,
+  { title, description, html }: Omit<Subpage, "page" | "name">,
+  root: string,
+): string {
   const replace = (page: string, [from, to]: [RegExp, string]) => {
     if (!from.test(page)) throw new Error(`the parent page does not match ${from}`);
     return page.replace(from, () => to);
   };
   const changes: [RegExp, string][] = [
-    [/<html lang="en">/, `<html lang="en" data-part="${name}">`],
     [/(?<=<title>).*(?=<\/title>)/, `${escapeHtml(title)} · Castaway`],
     [/(?<=<meta name="description" content=").*?(?=")/, escapeHtml(description)],
     [/(?<=<meta property="og:title" content=").*?(?=")/, escapeHtml(title)],
     [/(?<=<meta property="og:description" content=").*?(?=")/, escapeHtml(description)],
     [/(?<=<div id="app">)/, html],
   ];
-  return changes.reduce(replace, parent).replaceAll('="./', '="../');
+  return changes.reduce(replace, parent).replaceAll('="./', `="${root}`);
 }
 
-function escapeHtml(text: string): string {
+/** Escapes a text for an element or a double-quoted attribute. */
+export function escapeHtml(text: string): string {
   return text.replaceAll("&", "&amp;").replaceAll('"', "&quot;").replaceAll("<", "&lt;");
 }

@@ -4,6 +4,8 @@ import { renderToString } from "preact-render-to-string";
 import type { Subpage } from "../../build/subpages";
 import { BugPage } from "../bugs/page";
 import { narratives } from "../bugs/texts";
+import { DocsLayout } from "../docs/layout";
+import type { DocsPage, NavSection } from "../docs/types";
 import type { Page } from "../engine/bug-page";
 import type { Page as TaskData } from "../engine/exercise";
 import type { Page as RaftPage } from "../engine/raft-page";
@@ -20,6 +22,11 @@ import { tasks } from "../lessons/texts";
 /** Returns the HTML of the front page in its initial state. */
 export function prerender(): string {
   return renderToString(<FrontPage scene={signal(initialScene)} onToggle={() => {}} />);
+}
+
+/** Returns the HTML of a page of the documentation. */
+export function prerenderDocs(page: DocsPage, navigation: NavSection[]): string {
+  return renderToString(<DocsLayout page={page} navigation={navigation} />);
 }
 
 /** Returns the prerendered HTML and metadata of the page of every bug, lesson and exercise. */

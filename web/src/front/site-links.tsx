@@ -1,8 +1,5 @@
 import { EmbedButton } from "../shared/embed-button";
-import { pageUrl, repositoryUrl } from "../shared/site";
-
-/** The guide to testing your own Raft implementation. */
-const yourRaftUrl = repositoryUrl("docs/teach/your-raft.md");
+import { docsUrl, pageUrl } from "../shared/site";
 
 /** Cards that link to the other sections of the site. */
 export function SiteLinks() {
@@ -20,6 +17,12 @@ export function SiteLinks() {
         <h2>Bugs</h2>
         <p>Give a cluster one wrong rule, and watch what it breaks.</p>
       </a>
+      {docsUrl() && (
+        <a class="site-link" href={docsUrl()}>
+          <h2>Docs</h2>
+          <p>Guides to teaching, testing and serving, and the reference.</p>
+        </a>
+      )}
       <div class="site-link" id="test">
         <h2>Test your own</h2>
         <p>
@@ -29,10 +32,12 @@ export function SiteLinks() {
         <pre>
           <i>$ </i>go work init . ~/castaway
         </pre>
-        <p>
-          Or have you written Raft yourself? <a href={yourRaftUrl}>Test it in three minutes</a>, and see what
-          breaks it.
-        </p>
+        {docsUrl() && (
+          <p>
+            Or have you written Raft yourself?{" "}
+            <a href={docsUrl("teach/your-raft")}>Test it in three minutes</a>, and see what breaks it.
+          </p>
+        )}
       </div>
       <EmbedButton title="Five computers agree on one number" />
     </section>

@@ -78,5 +78,7 @@ export function embedSnippet(title: string, state?: string): string {
   return `<iframe src="${url.href.replaceAll("&", "&amp;")}" title="${title.replaceAll('"', "&quot;")}" ${size} style="border: 0"></iframe>`;
 }
 
-/** Returns the URL of a file in Castaway's repository. */
-export const repositoryUrl = (path: string) => `https://github.com/castaway-kv/castaway/blob/main/${path}`;
+/** Returns the URL of a page of the documentation, such as "teach/your-raft". The single file has none, and gets "". */
+export function docsUrl(name = "index"): string {
+  return isSingleFile() ? "" : `${pageUrl("front")}docs/${name}.html`;
+}

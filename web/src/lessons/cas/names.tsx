@@ -1,5 +1,5 @@
 import { downloadText } from "../../shared/download";
-import { pageUrl, repositoryUrl, terminalUrl } from "../../shared/site";
+import { docsUrl, pageUrl, terminalUrl } from "../../shared/site";
 import { exerciseName, exercises } from "../course";
 import { Tabs } from "../frame";
 import { LecturerNotes } from "../lecturer";
@@ -52,6 +52,7 @@ function Code({ source }: { source: string }) {
 
 function More({ level: { name, text, view } }: { level: Level }) {
   const practice = exercises.find((e) => e.name === exerciseName(text.practice));
+  const goTestsUrl = docsUrl("source/examples/exercises");
   const notes = text.lecturer?.map(({ label, text: note }) => ({ label, text: [{ text: note }] }));
   return (
     <>
@@ -61,8 +62,8 @@ function More({ level: { name, text, view } }: { level: Level }) {
           Exercise: {practice.title}
         </a>
       )}
-      {exercises.some((e) => e.name === name) && (
-        <a class="link-button c-link" href={repositoryUrl("examples/exercises")}>
+      {goTestsUrl && exercises.some((e) => e.name === name) && (
+        <a class="link-button c-link" href={goTestsUrl}>
           The same exercise as a Go test
         </a>
       )}

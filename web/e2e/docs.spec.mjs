@@ -1,0 +1,116 @@
+// The documentation. test/links.test.ts follows its links.
+import { readdirSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { root } from "./browser.mjs";
+import { audit, expect, main, test } from "./fixtures.mjs";
+import { serveStatic } from "./static.mjs";
+
+const dist = join(root, "web", "dist");
+const read = (name) => readFileSync(join(dist, name), "utf8");
+const pages = readdirSync(dist, { recursive: true }).filter((name) => /^docs\/.*\.html$/.test(name));
+const clipboard = (page) => page.evaluate(() => navigator.clipboard.readText());
+
+test.use({ permissions: ["clipboard-read", "clipboard-write"] });
+
+test("search for a guide, copy its scenario, and open that in the lab", main, async ({ page, p }) => {
+  await page.goto("docs/");
+  await page.keyboard.press("/");
+  await page.getByRole("combobox").fill("the scenario language");
+  await page.locator('[role=option][href$="reference/scenario.html"]').click();
+  await page.waitForURL(/scenario\.html$/);
+
+  const block = page.locator(".code", { hasText: "Open in the lab" }).first();
+  await block.getByRole("button", { name: "Copy" }).click();
+  await expect(block.getByRole("button")).toHaveText("Copied");
+  const scenario = await clipboard(page);
+  expect(scenario).toMatch(/^castaway 1\n/);
+
+  await block.getByRole("link").click();
+  await page.locator(".diagram .member").first().waitFor();
+  await p.panel("Scenario");
+  await expect.poll(() => page.locator(".scenario textarea").inputValue()).toContain(scenario.split("\n")[1]);
+});
+
+test("under a sub-path, the search loads on demand and works with the keyboard", async ({
+  page,
+  servers,
+}) => {
+  const { url } = servers.add(await serveStatic(dist, "/courses/raft/"));
+  const requests = [];
+  page.on("request", (request) => requests.push(request.url()));
+  await page.goto(`${url}bugs.html`);
+  await page.getByRole("link", { name: "Docs", exact: true }).click();
+  await page.locator("[rel=next]").click();
+  await page.locator("[rel=prev]").waitFor();
+  await page.waitForLoadState();
+  expect(requests).not.toContain(`${url}docs/search.json`);
+
+  await page.keyboard.press("Control+k");
+  for (const query of ["--without", "WithRequireLeader", "-castaway.seed", "lease expires"]) {
+    await page.getByRole("combobox").fill(query);
+    await expect(page.getByRole("listbox")).toContainText(query, { ignoreCase: true });
+  }
+  await audit(page, "the search");
+  const second = await page.getByRole("option").nth(1).getAttribute("href");
+  await page.keyboard.press("ArrowDown");
+  await page.keyboard.press("Enter");
+  await expect(page).toHaveURL(second);
+  await expect(page.locator(second.includes("#") ? ":target" : "h1")).toBeInViewport();
+});
+
+test("a terminal session is copied without prompts and output", async ({ page }) => {
+  await page.goto("docs/serve/serve.html");
+  const block = page.locator(".code", { hasText: /\$ etcdctl put .*\sOK/ }).first();
+  await block.getByRole("button").click();
+  await expect.poll(() => clipboard(page)).toMatch(/^etcdctl put /m);
+  expect(await clipboard(page)).not.toMatch(/^(\$|OK)/m);
+});
+
+test("every guide fits a phone, where a menu has the pages", async ({ page }) => {
+  await page.setViewportSize({ width: 320, height: 640 });
+  for (const name of pages.filter((name) => !/\/(source|decisions)\//.test(name))) {
+    await page.goto(name);
+    expect.soft(await page.evaluate(() => document.documentElement.scrollWidth), name).toBe(320);
+  }
+  await page.getByRole("button", { name: "Menu" }).click();
+  await page.locator('.sidebar [href$="/install.html"]').click();
+  await page.waitForURL(/install\.html$/);
+  await audit(page, "a guide on a phone");
+});
+
+test("a guide is accessible in both themes", async ({ page }) => {
+  await page.goto("docs/test/etcd-clients.html");
+  for (const colorScheme of ["light", "dark"]) {
+    await page.emulateMedia({ colorScheme });
+    await audit(page, `a ${colorScheme} guide`);
+  }
+});
+
+test("the lab's engine opens every scenario of the guides", async () => {
+  const engine = join(root, "web", "engine");
+  await import(join(engine, "wasm_exec.js"));
+  const go = new Go();
+  const { instance } = await WebAssembly.instantiate(
+    readFileSync(join(engine, "castaway.wasm")),
+    go.importObject,
+  );
+  go.run(instance);
+  const problemOf = (text) =>
+    JSON.parse(globalThis.castaway(JSON.stringify({ kind: "openLink", text }))).problem;
+
+  expect(problemOf("#s=2.AAAA")).toBeDefined();
+  for (const name of pages) {
+    const links = read(name).match(/(?<=href="[./]+lab\.html)#s=[^"]+/g) ?? [];
+    expect.soft(links.map(problemOf).filter(Boolean), name).toEqual([]);
+  }
+});
+
+test("castaway.html has no link to the documentation, which it lacks", async ({ page }) => {
+  await page.goto(`file://${join(root, "bin", "site", "castaway.html")}`);
+  await expect(page.getByRole("heading", { name: "Test your own" })).toBeVisible();
+  await expect(page.locator('a:not([href^="#"])')).toHaveCount(0);
+});
+
+test("the service worker does not download the documentation", () => {
+  expect(read("sw.js")).not.toContain("docs");
+});

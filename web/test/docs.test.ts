@@ -1,0 +1,65 @@
+import { expect, test } from "vitest";
+import { codeBlock } from "../build/docs/code";
+import { readNavigation, renderMarkdown } from "../build/docs/markdown";
+import { createSearch } from "../src/docs/search";
+
+const resolver = { url: (href: string) => `./docs/${href}`, imageSize: () => ({ width: 4, height: 3 }) };
+
+test("headings have GitHub's anchors, images have a size, and HTML is text", () => {
+  const source = "# Title\n## Run `go test`, *again*\n## Title\n![a plot](a.png) <b>";
+  const { sections, html } = renderMarkdown(source, resolver);
+  expect(sections.map(({ id }) => id)).toEqual(["title", "run-go-test-again", "title-1"]);
+  expect(html).toContain('alt="a plot" width="4" height="3"');
+  expect(html).toContain("&lt;b>");
+});
+
+test("the navigation has each page of the index once", () => {
+  const index = "# Docs\nSee [news](n) and [this](a).\n## Learn\n- [A](a): like [B](b)\n## Prose\n[C](c)";
+  const groups = readNavigation(index, resolver).map(({ title, links }) => [
+    title,
+    ...links.map((l) => l.title),
+  ]);
+  expect(groups).toEqual([
+    ["", "Overview", "News"],
+    ["Learn", "A"],
+  ]);
+});
+
+test.each(["ls", "ls \\\n  -l", "ls |\n  wc", "etcdctl txn <<'EOF'\n\nput a 1\nEOF"])(
+  "the output of %j begins after its last line",
+  (command) => {
+    const html = codeBlock(`$ ${command}\nOK\n$ ls`, "console");
+    expect(html).toContain('</span>\nOK\n<span class="prompt">');
+  },
+);
+
+test("only a complete scenario opens in the lab", () => {
+  expect(codeBlock("castaway 1\nrun 1s", "scenario")).toContain("lab.html#s=2.");
+  expect(codeBlock("run 1s", "scenario")).not.toContain("lab.html");
+});
+
+const texts = {
+  flag: "Pass --without=crash.",
+  prose: "Castaway runs without a seed.",
+  seed: "go test -castaway.seed=7",
+  name: "Call clientv3.WithRequireLeader(ctx).",
+  apart: "An expired lease.",
+  phrase: `${"Time passes. ".repeat(30)}Then the lease expires.`,
+};
+const search = createSearch(
+  Object.entries(texts).map(([url, text]) => ({ url, text, page: "", heading: "" })),
+);
+
+test.each([
+  ["--without", ["flag"], "--without"],
+  ["-castaway.seed", ["seed"], "-castaway.seed"],
+  ["WithRequireLeader", ["name"], "WithRequireLeader"],
+  ["requirelead", ["name"], "RequireLeader"],
+  ["WithRequierLeader", ["name"], "WithRequireLeader"],
+  ["lease expires", ["phrase", "apart"], "lease"],
+  ["(*", [], undefined],
+])("a search for %s finds %j", (query, urls, marked) => {
+  const results = search(query);
+  expect(results.map(({ url }) => url)).toEqual(urls);
+  expect(results[0]?.excerpt.match(results[0].pattern)?.[0]).toBe(marked);
+});
