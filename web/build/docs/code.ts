@@ -1,16 +1,19 @@
 import hljs from "highlight.js/lib/core";
 import bash from "highlight.js/lib/languages/bash";
+import diff from "highlight.js/lib/languages/diff";
 import go from "highlight.js/lib/languages/go";
 import javascript from "highlight.js/lib/languages/javascript";
 import json from "highlight.js/lib/languages/json";
 import markdown from "highlight.js/lib/languages/markdown";
 import python from "highlight.js/lib/languages/python";
 import typescript from "highlight.js/lib/languages/typescript";
+import xml from "highlight.js/lib/languages/xml";
 import yaml from "highlight.js/lib/languages/yaml";
 import { escapeHtml } from "../subpages.ts";
 import { labUrl } from "./lab-link.ts";
 
-for (const [name, grammar] of Object.entries({ go, javascript, json, markdown, python, typescript, yaml })) {
+const grammars = { diff, go, javascript, json, markdown, python, typescript, xml, yaml };
+for (const [name, grammar] of Object.entries(grammars)) {
   hljs.registerLanguage(name, grammar);
 }
 hljs.registerAliases("jsonl", { languageName: "json" });
@@ -39,15 +42,12 @@ hljs.registerLanguage("scenario", () => ({
 /** Whether a language, or a file name's extension, can be highlighted. */
 export const isLanguage = (name: string) => hljs.getLanguage(name) !== undefined;
 
-/** The languages of blocks that have commands after a prompt, and their output. */
-const sessionLanguages = ["console", "shell", "transcript"];
-
 /** A command after its prompt, with the lines that continue it, and its here-document. */
 const promptedCommand = /^\$ ((?:.*[\\|]\n)*(?:.*<<-? ?['"]?(\w+).*\n(?:.*\n)*?\2$|.*))/gm;
 
 /** Returns the HTML of a highlighted block of code, with its buttons. */
 export function codeBlock(code: string, language: string): string {
-  const html = sessionLanguages.includes(language) ? highlightSession(code) : highlight(code, language);
+  const html = language === "console" ? highlightSession(code) : highlight(code, language);
   const isRunnable = language === "scenario" && code.startsWith("castaway 1\n");
   return [
     '<div class="code"><div class="code-bar">',

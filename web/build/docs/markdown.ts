@@ -41,6 +41,8 @@ export function renderMarkdown(source: string, resolver: Resolver): Omit<DocsPag
         const table = Renderer.prototype.table.call(this, token).replaceAll("<th></th>", "<td></td>");
         return `<div class="table" tabindex="0">${table}</div>\n`;
       },
+      // A line must not end after the dashes of a flag.
+      codespan: ({ text }) => /^-\S{1,28}$/.test(text) && `<code class="flag">${escapeHtml(text)}</code>`,
       code: ({ text, lang = "" }) => codeBlock(text, lang.replace(/ .*/, "")),
       html: ({ text }) => escapeHtml(text.replace(/<!--.*?-->/gs, "")),
     },
