@@ -6,7 +6,6 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"sync"
 	"time"
 	"unsafe"
@@ -113,10 +112,7 @@ func (w *MutexWait) CycleLength() int {
 }
 
 // Goroutine returns the innermost frames of the waiter.
-func (w *MutexWait) Goroutine() Goroutine {
-	isUnused := func(pc uintptr) bool { return pc == 0 }
-	return FromCallers(slices.DeleteFunc(w.stack[:], isUnused))
-}
+func (w *MutexWait) Goroutine() Goroutine { return FromCallers(w.stack[:]) }
 
 // MutexWaits returns the present waits, in no particular order. Without durable mutexes, there are none.
 func MutexWaits() (waits []*MutexWait) {

@@ -8,6 +8,9 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
+
+	"github.com/petermattis/goid"
 )
 
 // Goroutine is one goroutine in a stack dump.
@@ -85,6 +88,20 @@ func Goroutines() ([]Goroutine, error) {
 
 // CurrentID returns the ID of the calling goroutine, or 0 if it can't be read.
 func CurrentID() int {
+	if isFastIDRight() {
+		return int(goid.Get())
+	}
+	return idFromDump()
+}
+
+// isFastIDRight reports whether package goid knows where this version of Go keeps the ID. rafttest needs the ID at each
+// call of Lock, where a stack dump is too slow.
+var isFastIDRight = sync.OnceValue(func() bool {
+	id := idFromDump()
+	return id != 0 && int64(id) == goid.Get()
+})
+
+func idFromDump() int {
 	header := make([]byte, 32) // "goroutine 7 [running]:"
 	Dump(header, false)
 	number, _, _ := bytes.Cut(bytes.TrimPrefix(header, []byte("goroutine ")), []byte(" "))
@@ -92,12 +109,13 @@ func CurrentID() int {
 	return id
 }
 
-// FromCallers returns a goroutine with the frames of a result of runtime.Callers.
+// FromCallers returns a goroutine with the frames of a result of runtime.Callers. It skips unused counters.
 func FromCallers(counters []uintptr) (g Goroutine) {
-	for frames, more := runtime.CallersFrames(counters), len(counters) > 0; more; {
+	for frames, more := runtime.CallersFrames(counters), true; more; {
 		var f runtime.Frame
-		f, more = frames.Next()
-		g.Frames = append(g.Frames, Frame{f.Function, f.File, f.Line})
+		if f, more = frames.Next(); f.Function != "" {
+			g.Frames = append(g.Frames, Frame{f.Function, f.File, f.Line})
+		}
 	}
 	return g
 }

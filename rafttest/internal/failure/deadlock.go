@@ -3,7 +3,6 @@ package failure
 import (
 	"cmp"
 	"reflect"
-	"runtime"
 	"slices"
 	"strings"
 
@@ -94,13 +93,4 @@ func CallingLine(stack locks.Stack) string { return userFrame(stackOf(stack)).St
 // Function returns the innermost function of the code under test in stack.
 func Function(stack locks.Stack) string { return userFrame(stackOf(stack)).Function }
 
-// stackOf resolves the program counters of stack.
-func stackOf(stack locks.Stack) (g goruntime.Goroutine) {
-	for frames, more := runtime.CallersFrames(stack[:]), true; more; {
-		var f runtime.Frame
-		if f, more = frames.Next(); f.Function != "" {
-			g.Frames = append(g.Frames, goruntime.Frame{Function: f.Function, File: f.File, Line: f.Line})
-		}
-	}
-	return g
-}
+func stackOf(stack locks.Stack) goruntime.Goroutine { return goruntime.FromCallers(stack[:]) }
