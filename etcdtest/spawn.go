@@ -140,8 +140,7 @@ func (r *runner) command(t *task, only seedtest.Selection) *exec.Cmd {
 	}
 
 	// One thread is faster in a bubble, and makes the order of goroutines more repeatable.
-	command.Env = append(command.Env, "GOMAXPROCS=1",
-		"GOGC="+cmp.Or(os.Getenv("GOGC"), "400"), "GODEBUG="+debug+os.Getenv("GODEBUG"))
+	command.Env = append(command.Env, "GOMAXPROCS=1", "GODEBUG="+debug+os.Getenv("GODEBUG"))
 	return command
 }
 

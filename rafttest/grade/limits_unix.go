@@ -10,8 +10,8 @@ import (
 )
 
 // ulimitScript allows each process 2 GB of memory, files of up to 1 GB, and no core dump. Unsupported limits are
-// skipped.
-const ulimitScript = `ulimit -d 2097152; ulimit -f 2097152; ulimit -c 0; exec "$0" "$@"`
+// skipped. GOMEMLIMIT keeps garbage from using up the memory.
+const ulimitScript = `ulimit -d 2097152; ulimit -f 2097152; ulimit -c 0; export GOMEMLIMIT=1536MiB; exec "$0" "$@"`
 
 // limitedCommand returns a command with resource limits.
 func limitedCommand(ctx context.Context, name string, args ...string) *exec.Cmd {

@@ -33,6 +33,9 @@ func (b *Build) UseDurableMutexes(ctx context.Context) error {
 			return err
 		}
 	}
+
+	// The linker would discard the debug information anyway. The user's own -gcflags follow, and take precedence.
+	b.Flags = slices.Insert(b.Flags, 0, "-gcflags=all=-dwarf=false")
 	return b.keepCoverage(ctx)
 }
 
