@@ -1,3 +1,4 @@
+import json
 import os
 import urllib.request
 
@@ -15,15 +16,24 @@ def etcd():
         yield client
 
 
+def control(path, body=None):
+    """Sends a request to the control API, and returns the body of the response."""
+    headers = {"Authorization": "Bearer " + os.environ["CASTAWAY_TOKEN"]}
+    request = urllib.request.Request(os.environ["CASTAWAY_URL"] + path, body, headers)
+    with urllib.request.urlopen(request) as response:
+        return response.read()
+
+
 @pytest.fixture
 def castaway():
-    """A function that sends a command, such as "crash leader", to the cluster. No other faults disturb the test."""
+    """A function that sends a command, such as "crash leader", to the cluster. Random faults pause during the test."""
 
     def send(command):
-        headers = {"Authorization": "Bearer " + os.environ["CASTAWAY_TOKEN"]}
-        request = urllib.request.Request(os.environ["CASTAWAY_URL"] + "/command", command.encode(), headers)
-        urllib.request.urlopen(request).close()
+        control("/command", command.encode())
 
+    had_random_faults = json.loads(control("/status"))["random_faults"]
     send("end-faults")
     yield send
     send("end-faults")
+    if had_random_faults:
+        send("start-faults")  # for the tests that follow

@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"bufio"
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -92,6 +93,10 @@ func (s *session) check(failure string) *result {
 		r.report(own.Verdict, own.Reason)
 	}
 
+	if s.cluster.NeedsFaults.Load() && r.HasFaults && len(r.Faults) == 0 {
+		r.Warning = cmp.Or(r.Warning, "no random fault happened, only those that the test chose. "+
+			"After end-faults, send start-faults to turn the random faults back on")
+	}
 	if !r.hasClients() {
 		r.report(seedtest.Untested, simserver.ErrNoRequests.Error())
 	}

@@ -146,6 +146,16 @@ func TestSuite(t *testing.T) {
 			[3]int{0, 1, 0},
 		},
 		{
+			"a chosen fault replaces the random ones", "--seeds 1",
+			func(ctx context.Context, s *session, out io.Writer) (string, error) {
+				_, _ = s.execute("end-faults")
+				_, _ = s.execute("crash leader")
+				return putThen(10, pass)(ctx, s, out)
+			},
+			cli.StatusOK, `Passed with a warning.*no random fault happened`,
+			[3]int{},
+		},
+		{
 			"a chosen fault never happens among random ones", "--seeds 2",
 			func(ctx context.Context, s *session, out io.Writer) (string, error) {
 				_, _ = s.execute("when op-arrived of txn drop response")
