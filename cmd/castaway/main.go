@@ -39,6 +39,7 @@ Use it to learn how Raft works, to test how a program copes with etcd's failures
 or to replace a single etcd server.
 
 Paths such as docs/ and examples/ in this help refer to Castaway's repository.
+The playground also shows the guides, under "Docs".
 
 To see a cluster at work, begin with ` + firstStep + `
 

@@ -26,6 +26,6 @@ The same text always gives the same run. Save this one, and try castaway run FIL
   expect verdict linearizable
 
 All settings, workloads, faults and expectations are described in
-https://github.com/castaway-kv/castaway/blob/main/docs/reference/scenario.md`,
+docs/reference/scenario.md.`,
 	}
 }
