@@ -153,6 +153,7 @@ func watchTwoWrites(c *Cluster, reliable *clientv3.Client, firstResponse <-chan 
 // Whatever a program observes under Run with one fault occurs in a schedule of Explore, or the verdict warns of it.
 func TestRunAndExploreAgree(t *testing.T) {
 	depth.SkipIfShort(t, "it runs each program under many seeds and schedules")
+	depth.FewerChecks(t)
 	distinct := 0
 	rapid.Check(t, func(rt *rapid.T) {
 		p, s := drawProgram(rt), settings{maxFaults: 1, maxStall: 3 * time.Second}

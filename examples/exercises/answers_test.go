@@ -196,12 +196,17 @@ func verdicts(t *testing.T, name string, i int, flags ...string) (inBrowser, inG
 }
 
 // Explore and the exercises' own search agree on every answer, and at least three of each exercise are wrong.
+// Without COMPLETE, it tries only one wrong answer to each exercise. TestSameCounts tries a correct one.
 func TestSameVerdicts(t *testing.T) {
 	depth.SkipIfShort(t, "it explores thirty programs")
+	const sample = 3
 	for _, name := range slices.Sorted(maps.Keys(answers)) {
 		t.Run(name, func(t *testing.T) {
 			var wrong int
 			for i := range answers[name] {
+				if i != sample && !depth.Complete() {
+					continue
+				}
 				inBrowser, inGo := verdicts(t, name, i)
 				if !strings.HasSuffix(inBrowser, "hold.") {
 					wrong++
@@ -210,7 +215,7 @@ func TestSameVerdicts(t *testing.T) {
 					t.Errorf("answer %d: the browser says %q, and Explore %q", i, inBrowser, inGo)
 				}
 			}
-			if wrong < 3 || wrong == len(answers[name]) {
+			if wrong < depth.Count(1, 3) || wrong == len(answers[name]) {
 				t.Errorf("%d of %d answers are wrong", wrong, len(answers[name]))
 			}
 		})
@@ -220,8 +225,9 @@ func TestSameVerdicts(t *testing.T) {
 // Without reduction, both count the same schedules. In the other two exercises, the browser lets a lease expire only
 // while its client holds the key, which Explore can't know.
 func TestSameCounts(t *testing.T) {
-	depth.SkipIfShort(t, "it runs 17,000 schedules")
-	for _, name := range []string{"aba", "counter", "pay-once", "transfer"} {
+	depth.SkipIfShort(t, "it explores without the reduction")
+	names := []string{"aba", "counter", "pay-once", "transfer"} // the last three have thousands of schedules each
+	for _, name := range names[:depth.Count(1, len(names))] {
 		t.Run(name, func(t *testing.T) {
 			if inBrowser, inGo := verdicts(t, name, 0, "-unreduced"); inBrowser != inGo+" hold." {
 				t.Errorf("the browser says %q, and Explore %q", inBrowser, inGo)

@@ -27,11 +27,10 @@ func TestTestingPage(t *testing.T) {
 		return string(text)
 	}
 
-	const module = "github.com/castaway-kv/castaway"
+	// Unlike a replace line, a workspace reuses the packages that were compiled for this test.
 	files := map[string]string{
-		"go.mod": strings.Replace(read("go.mod"), "module "+module, "module example.com/page", 1) +
-			fmt.Sprintf("\nrequire %s v0.0.0\nreplace %s => %q\n", module, module, root),
-		"go.sum": read("go.sum"),
+		"go.mod":  "module example.com/page\n\ngo 1.26.0\n",
+		"go.work": fmt.Sprintf("go 1.26.0\n\nuse .\nuse %q\n", root),
 	}
 	blocks := strings.Split(read("docs/test/state-machines.md")+read("docs/reference/simtest.md"), "```go\n")[1:]
 	for i, block := range blocks {
@@ -50,8 +49,11 @@ func TestTestingPage(t *testing.T) {
 		}
 	}
 
-	cmd := exec.Command("go", "test", "-mod=mod", "-v", "./...")
-	cmd.Dir, cmd.Env = dir, append(os.Environ(), "GOWORK=off")
+	cmd := exec.Command("go", "test", "-vet=off", "-v", "./...")
+	cmd.Dir, cmd.Env = dir, append(os.Environ(), "GOWORK=")
+	if !depth.Complete() {
+		cmd.Env = append(cmd.Env, "CASTAWAY_SEEDS=10")
+	}
 	out, err := cmd.CombinedOutput()
 	if passed := strings.Count(string(out), "\nok "); err != nil || passed != len(blocks) || len(blocks) < 4 {
 		t.Errorf("%d of %d pass: %v\n%s", passed, len(blocks), err, out)

@@ -6,6 +6,7 @@
 package depth
 
 import (
+	"flag"
 	"os"
 	"testing"
 )
@@ -24,6 +25,19 @@ func Count(few, many int) int {
 
 // Seeds is Count for a loop over seeds.
 func Seeds(few, many int) uint64 { return uint64(Count(few, many)) }
+
+// FewerChecks lets a costly property test try as few cases as with -short, unless COMPLETE is set or the caller of
+// go test has chosen another number. The test must not be parallel, because the number is a flag of package rapid.
+func FewerChecks(t testing.TB) {
+	const byDefault, few = "100", "20"
+	checks := flag.Lookup("rapid.checks").Value
+	if Complete() || testing.Short() || checks.String() != byDefault {
+		return
+	}
+
+	_ = checks.Set(few) // a valid number
+	t.Cleanup(func() { _ = checks.Set(byDefault) })
+}
 
 // SkipIfShort skips a test under -short. reason says why it is slow.
 func SkipIfShort(t testing.TB, reason string) {

@@ -56,6 +56,7 @@ func (s *referenceRun) at(t unit.Time) int64 {
 
 // The world at an event is the same no matter how the playhead got there.
 func TestTimeline(t *testing.T) {
+	depth.FewerChecks(t)
 	rapid.Check(t, func(t *rapid.T) {
 		c := generate.CrashConfig(simtestutil.RapidRand(t))
 		end := unit.Second + unit.Time(rapid.Int64Range(0, int64(unit.Second)).Draw(t, "end"))
@@ -118,6 +119,7 @@ func move(t *rapid.T, tl *Timeline, s *referenceRun, end unit.Time) {
 
 // An action in the past gives the same run as one that was in the schedule.
 func TestTimelineReschedule(t *testing.T) {
+	depth.FewerChecks(t)
 	rapid.Check(t, func(t *rapid.T) {
 		rng := simtestutil.RapidRand(t)
 		c := generate.CrashConfig(rng)
@@ -164,6 +166,7 @@ func TestSeekTakesCheckpoint(t *testing.T) {
 
 // The playhead can go back to before a new cluster was founded, and forward again.
 func TestTimelineOfNewClusters(t *testing.T) {
+	depth.FewerChecks(t)
 	rapid.Check(t, func(t *rapid.T) {
 		c := generate.RecoveryConfig(simtestutil.RapidRand(t))
 		s := runReference(t, c, generate.FaultPeriod)

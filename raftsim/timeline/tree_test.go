@@ -69,6 +69,7 @@ func (f *branchTester) move(t *rapid.T, rng mix.Source, actions []action.Schedul
 
 // After any operations, each branch is equal to a separate run with the same schedule.
 func TestBranches(t *testing.T) {
+	depth.FewerChecks(t)
 	rapid.Check(t, func(t *rapid.T) {
 		rng := simtestutil.RapidRand(t)
 		c := generate.CrashConfig(rng)
@@ -120,6 +121,7 @@ func (d Difference) first() int64 { return min(d.Left.Count, d.Right.Count) }
 
 // Moving to a mark is the same as moving event by event until there is one.
 func TestMarks(t *testing.T) {
+	depth.FewerChecks(t)
 	rapid.Check(t, func(t *rapid.T) {
 		rng := simtestutil.RapidRand(t)
 		c := generate.CrashConfig(rng)

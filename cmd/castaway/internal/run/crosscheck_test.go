@@ -80,7 +80,9 @@ func buildWithCheckerBugs(t *testing.T) string {
 	}
 
 	binary := filepath.Join(dir, "castaway")
-	build := exec.CommandContext(t.Context(), "go", "build", "-overlay", filepath.Join(dir, "overlay.json"), "-o", binary, "../..")
+	build := exec.CommandContext(t.Context(), "go", "build", "-ldflags=-s -w",
+		"-overlay", filepath.Join(dir, "overlay.json"), "-o", binary, "./testdata/small")
+	build.Env = append(os.Environ(), "GOGC=400")
 	if out, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
