@@ -109,8 +109,9 @@ fmt: $(LINT) $(WEB_DEPENDENCIES) ## Format Go and TypeScript.
 generate: ## Regenerate the TypeScript types and catalogues that are derived from Go.
 	go generate ./...
 
-screenshots: build ## Regenerate the README's recording and the image for link previews.
-	$(Q)$(WITH_BROWSER) $(WEB) screenshots
+screenshots: build ## Regenerate the images in docs/img and the one for link previews (ARGS: their names).
+	$(Q)$(foreach module,pytest etcd3,$(NEED) "running the Python example" python3-$(module) &&) true
+	$(Q)$(WITH_BROWSER) $(WEB) screenshots -- $(ARGS)
 
 bench: bench-$(or $(PART),go) ## Run benchmarks and summarize them with benchstat.
 

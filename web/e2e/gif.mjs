@@ -6,13 +6,14 @@ import gifenc from "gifenc";
 import { PNG } from "pngjs";
 import { root } from "./browser.mjs";
 
-/** The README's recording. Its comment has a hash of the lesson, so that a test can detect when it is stale. */
+/** The README's recording. Its comment has a hash of its sources, so that a test can detect when it is stale. */
 export const recording = {
   path: join(root, "docs", "img", "lesson.gif"),
   lesson: "01-two-answers",
   comment() {
     const read = (type) => readFileSync(join(root, "teach", "lessons", "en", `${this.lesson}.${type}`));
-    return hash("sha256", read("md") + read("scenario"));
+    const experiment = readFileSync(join(root, "examples", "timeouts.scenario"));
+    return hash("sha256", read("md") + read("scenario") + experiment);
   },
 };
 
