@@ -93,6 +93,8 @@ async function captureLesson(page, url) {
   await page.goto(`${url}lessons.html#${recording.lesson}`);
   await page.locator(".story-buttons").waitFor();
   await page.evaluate(() => document.fonts.ready);
+  // Animation frames come at multiples of 16 ms, and some real time has passed before the clock was paused.
+  await page.clock.runFor(16 - ((await page.evaluate(() => performance.now())) % 16));
 
   const recorder = new Recorder(page);
   const button = (name) => page.getByRole("button", { name });
