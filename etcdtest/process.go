@@ -25,7 +25,7 @@ import (
 //
 // Go can't kill a goroutine, so a simulated crash differs from a real one:
 //   - A crashed goroutine keeps running until its next request or [Lock.Touch], and memory is not reset. So create the
-//     program's state inside main, assert only on what is in etcd or has reached a Lock, and turn off watchdogs.
+//     program's state inside main, never assert on the memory of an instance that crashed, and turn off watchdogs.
 //   - Crashed goroutines do run their deferred calls in three cases: under Run or Explore if one of them holds a mutex
 //     that another goroutine needs, in real time, and when a cluster from New stops.
 //   - Functions passed to time.AfterFunc, context.AfterFunc, pprof.Do or a nested Process survive the crash. They can't

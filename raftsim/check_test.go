@@ -269,6 +269,7 @@ func TestReplacedRules(t *testing.T) {
 				if violatedProperty(t, c) != test.violates {
 					continue
 				}
+				t.Log("found with seed", seed)
 				c.Rules = StandardRules()
 				if got := violatedProperty(t, c); got != "" {
 					t.Errorf("seed %d violates %s with the standard rules", seed, got)

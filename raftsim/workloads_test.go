@@ -96,6 +96,7 @@ func overlaps(holds []record.LockHold) (n int, same bool) {
 // Locks in a cluster with faults: holders have different tokens, and with fencing no client
 // writes after it has lost the lock.
 func TestLockRuns(t *testing.T) {
+	depth.FewerChecks(t)
 	for _, fenced := range []bool{true, false} {
 		t.Run(fmt.Sprint("fenced ", fenced), func(t *testing.T) {
 			stale, overlapping, holds := 0, 0, 0
@@ -110,7 +111,7 @@ func TestLockRuns(t *testing.T) {
 				holds += w.Record().LockHolds().Len()
 				stale += len(lock.StaleWrites(w))
 			})
-			if !testing.Short() && (fenced != (stale == 0) || overlapping == 0 || holds < 500) {
+			if depth.Complete() && (fenced != (stale == 0) || overlapping == 0 || holds < 500) {
 				t.Errorf("%d lock holds, %d overlap, %d stale writes", holds, overlapping, stale)
 			}
 		})
@@ -120,6 +121,7 @@ func TestLockRuns(t *testing.T) {
 // Elections in a cluster with faults: leaders have different tokens, and a proclamation takes
 // effect only while its leader has the oldest key.
 func TestElectionRuns(t *testing.T) {
+	depth.FewerChecks(t)
 	overlapping, terms := 0, 0
 	rapid.Check(t, func(t *rapid.T) {
 		w := runLeases(t, leaseConfig(simtestutil.RapidRand(t), func(int) Workload {
@@ -133,7 +135,7 @@ func TestElectionRuns(t *testing.T) {
 		terms += w.Record().LockHolds().Len()
 		checkEffects(t, w)
 	})
-	if !testing.Short() && (overlapping == 0 || terms < 300) {
+	if depth.Complete() && (overlapping == 0 || terms < 300) {
 		t.Errorf("%d terms, %d overlap", terms, overlapping)
 	}
 }
@@ -141,6 +143,7 @@ func TestElectionRuns(t *testing.T) {
 // Registrations in a cluster with faults: leases are revoked or expire, and after the last one
 // no key is left.
 func TestLeaseRuns(t *testing.T) {
+	depth.FewerChecks(t)
 	registered, revoked, gone := 0, 0, 0
 	rapid.Check(t, func(t *rapid.T) {
 		w := runLeases(t, leaseConfig(simtestutil.RapidRand(t), func(int) Workload {
@@ -167,7 +170,7 @@ func TestLeaseRuns(t *testing.T) {
 			}
 		}
 	})
-	if !testing.Short() && (registered < 300 || revoked < 50 || gone < 50) {
+	if depth.Complete() && (registered < 300 || revoked < 50 || gone < 50) {
 		t.Errorf("%d registrations, %d are revoked, %d found to have expired", registered, revoked, gone)
 	}
 }
@@ -220,6 +223,7 @@ func (m *referenceStore) observe(w *World) {
 // All kinds of requests in a cluster with faults, including compactions, with watching clients:
 // each stream continues where the previous one ended, with all events, in order, once.
 func TestMixedRuns(t *testing.T) {
+	depth.FewerChecks(t)
 	kinds, compactions, streams := map[string]int{}, 0, 0
 	rapid.Check(t, func(t *rapid.T) {
 		c := leaseConfig(simtestutil.RapidRand(t), func(int) Workload {
@@ -248,7 +252,7 @@ func TestMixedRuns(t *testing.T) {
 		}
 		streams += w.Record().Streams().Len()
 	})
-	if !testing.Short() && (len(kinds) != 10 || compactions == 0 || streams < 500) {
+	if depth.Complete() && (len(kinds) != 10 || compactions == 0 || streams < 500) {
 		t.Errorf("%d streams, %d compactions, kinds of requests: %v", streams, compactions, kinds)
 	}
 }

@@ -117,10 +117,11 @@ func (t *workerTask) isSuperseded() bool {
 	return err == nil && seed < t.From
 }
 
-// forEachSeed calls run for the seeds of the task until it returns false. A seed with a deviation from Figure 2 is a
-// lead, and gets follow-ups. Their number is limited, because a correct Raft may deviate in every run.
+// forEachSeed calls run for the seeds of the task until it returns false. If a run breaks a rule of Figure 2 without
+// violating safety, variants of it follow, to provoke a violation. These are its follow-ups.
+// Their number is limited, because a correct Raft may deviate in every run.
 func (t *workerTask) forEachSeed(run func(seed uint64) (f *trace.Finding, ok bool)) {
-	followUps := uint64(12) // halved for each further lead
+	followUps := uint64(12) // halved for each further seed that gets them
 	for seed := t.From; seed < t.To; seed++ {
 		f, ok := run(seed)
 		if !ok {

@@ -90,14 +90,14 @@ export const pictures = {
   },
   grading: {
     prepare: writeSubmissions,
-    command: 'go run ./rafttest/grade -runs 20 -out "$OUT" "$OUT"/submissions/*',
+    command: 'go run ./rafttest/grade -seeds 20 -out "$OUT" "$OUT"/submissions/*',
     size: [1000, 1400],
     to: "body",
   },
   "cluster-report": {
     command: `cd examples/clients/python
       export PYTHONDONTWRITEBYTECODE=1 PYTEST_ADDOPTS='-p no:cacheprovider'
-      castaway cluster --seed 5 --seeds 1 --out "$OUT" -- pytest -q test_bookings.py`,
+      castaway cluster --first-seed 5 --seeds 1 --out "$OUT" -- pytest -q test_bookings.py`,
     act: (page) => page.getByText("The end of the command").click(),
     from: "h2",
     to: "details[open]",

@@ -41,6 +41,7 @@ export function createSearch(entries: SearchEntry[]): Search {
     processTerm,
     searchOptions: {
       prefix: true,
+      weights: { prefix: 0.15, fuzzy: 0.45 }, // so that CAS comes before "cases"
       boost: { heading: 3 },
       tokenize: (query) => query.match(flagOrWord) ?? [],
     },

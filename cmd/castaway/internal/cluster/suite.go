@@ -254,9 +254,9 @@ func (s *suite) runProgram(ctx context.Context, session *session, label string) 
 	}
 
 	if timedOut {
-		failure = fmt.Sprint("COMMAND timed out after ", s.timeout)
+		failure = fmt.Sprint("the test command timed out after ", s.timeout)
 	} else if failure != "" {
-		failure = "COMMAND ended with " + failure
+		failure = "the test command ended with " + failure
 	}
 	r = session.check(failure)
 	r.elapsed = elapsed
