@@ -99,7 +99,7 @@ func TestEveryFault(t *testing.T) {
 		if parsed, err := scenario.ParseAction(a.String(), a.members); err != nil || parsed.String() != a.String() {
 			t.Errorf("a scenario can't express %q: add it to raftsim/scenario/action_*.go (read as %v, %v)", a, parsed, err)
 		}
-		if word := menuWord(a.Action); !strings.Contains(string(menus), word) {
+		if word := menuWord(a.Action); !regexp.MustCompile("[\"` ]" + word + "[\"` ]").Match(menus) {
 			t.Errorf("action.%s: no menu in web/src/lab/stage/menu-items.ts has %q", name, word)
 		}
 	}

@@ -102,7 +102,7 @@ func genAnyAction() *rapid.Generator[action.Action] {
 	})
 }
 
-// everyAction returns at least one action of each type.
+// everyAction returns actions of the types that a scenario can name, with random arguments.
 func everyAction(t *rapid.T) []action.Action {
 	anyOf := func(label string, from ...action.Target) action.Target {
 		return rapid.SampledFrom(from).Draw(t, label)
