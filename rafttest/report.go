@@ -15,6 +15,9 @@ func reportFailure(t *testing.T, run *trace.Run) {
 	run.Test = t.Name()
 	run.ClipFaults()
 	command := gotest.Command(t.Name(), gotest.SeedFlag(run.Seed), gotest.FaultsFlag(newFailure(run).Selection()))
+	if !run.Finding.IsViolation() {
+		command += " -v" // go test hides the output of a test that passes
+	}
 	label := "To repeat it"
 	if run.Unrepeatable {
 		label = "To try it again"

@@ -41,8 +41,7 @@ func sections(run *trace.Run) []section {
 	if events := history(run); len(events) > 0 {
 		s := section{title: "Selected events", events: events}
 		if slices.ContainsFunc(events, func(e *trace.Event) bool { return e.Kind == trace.Changed }) {
-			s.introduction = "“Has” shows the variables that differ from the last reading, and the line at " +
-				"which they were read, if known."
+			s.introduction = "“Has” shows which variables changed, and the line where the change was noticed."
 		}
 		list = append(list, s)
 	}

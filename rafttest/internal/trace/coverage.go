@@ -107,7 +107,7 @@ func (c *Coverage) Unobserved() (list []string) {
 		list = append(list, "the rules for votes, and faults just after a vote, because no vote could be read")
 	}
 	if c.CommitsFollowed < c.Commits/2 {
-		list = append(list, "LogMatching and LeaderCompleteness, because most logs could not be read")
+		list = append(list, "LogMatching and LeaderCompleteness, because the messages reveal too little of the logs")
 	}
 	if c.Commits == 0 && c.Operations > 0 {
 		list = append(list, "the properties of the log, because a service hides it; test its Raft alone, too")
@@ -178,7 +178,7 @@ func (c *Coverage) Format(tested Part) (text string, complete bool) {
 		text += "\n" + remark
 	}
 	if len(c.Unreadable) > 0 {
-		text += "\nDeclare the fields of these messages with rafttest.Decode."
+		text += "\nName their fields as in Figure 2, or convert these messages with rafttest.Decode."
 	}
 	return text, len(gaps)+len(c.Polling) == 0
 }

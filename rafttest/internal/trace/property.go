@@ -140,15 +140,15 @@ var Properties = map[Property]Definition{
 	},
 	MajorityVotes: {
 		IsRule: true,
-		Statement: "A member acts as leader of a term only with the votes of a majority in it. The events omit " +
-			"no vote of that term that has reached it.",
+		Statement: "A member acts as leader of a term only with the votes of a majority in it. The events show " +
+			"every vote that it received for that term.",
 		UsualCauses: "A late reply counts for a later election. A goroutine sends, or becomes leader, without " +
 			"checking its term and role again.",
 	},
 	KeptEntries: {
 		IsRule: true,
 		Statement: "A member neither sends nor grants a RequestVote whose last entry is older than one that it has " +
-			"acknowledged, sent or applied, unless a later leader has others.",
+			"acknowledged, sent or applied, unless a later leader replaced them.",
 		UsualCauses: "A follower replies with success but does not store or save the entries. A late request or a " +
 			"snapshot truncates its log, or leaves conflicting entries at its end. A voter compares logs wrongly.",
 	},
