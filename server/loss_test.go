@@ -18,6 +18,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/castaway-kv/castaway/internal/depth"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/server/internal/files"
 )
@@ -251,6 +252,7 @@ func TestAnyMixtureOfDirectories(t *testing.T) {
 	useTmpfs(t)
 	base := t.TempDir()
 	refused := 0
+	depth.FewerChecks(t)
 	rapid.Check(t, func(rt *rapid.T) {
 		var images []image
 		states := map[Identity][][]kv.KeyValue{}

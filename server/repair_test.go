@@ -82,8 +82,11 @@ func TestRepairEveryDamage(t *testing.T) {
 				t.Fatal(err)
 			}
 
-			served := map[int]int{}
+			served, damages := map[int]int{}, 0
 			damageAll(t, n.config.Dir, func(what string, _ bool) {
+				if damages++; damages%depth.Count(7, 1) != 0 {
+					return
+				}
 				if _, err := Verify(n.config.Dir); err == nil {
 					return
 				}

@@ -146,7 +146,7 @@ func TestShortestWins(t *testing.T) {
 		for _, r := range runs {
 			maxDepth = max(maxDepth, len(r.Attack))
 		}
-		if testing.Short() {
+		if !depth.Complete() {
 			maxDepth = min(maxDepth, 3)
 		}
 

@@ -133,13 +133,8 @@ func randomExpression(rng mix.Source, r *rule.Rule, result rule.Type, depth int)
 
 // Whatever an expression does to the members, its runs end, and the only impossible state has a sentence.
 func TestRandomExpressions(t *testing.T) {
-	count := 10_000
-	if testing.Short() {
-		count = 500
-	}
-
 	rng := mix.NewSource(1)
-	for i := range count {
+	for i := range depth.Count(500, 10_000) {
 		r := &rule.All[i%len(rule.All)]
 		text := randomExpression(rng, r, r.Result, 1+rng("depth", 3))
 		_, err := r.Compile(text)

@@ -51,6 +51,9 @@ func TestFromClone(t *testing.T) {
 	depth.SkipIfShort(t, "it compiles the code of each guide")
 	shell{dir: root}.succeed(t, "go mod download")
 	offline := []string{"GOPROXY=off", "GOSUMDB=off"}
+	if !depth.Complete() {
+		offline = append(offline, "CASTAWAY_SEEDS=5")
+	}
 	for _, g := range guides {
 		t.Run(g.page, func(t *testing.T) {
 			g.run(t, g.setUp(t, offline, codeBlock(t, g.page, "sh", "~/castaway")))

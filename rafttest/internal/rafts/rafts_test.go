@@ -204,8 +204,8 @@ func applies(style string, m rafts.Mistake) bool {
 // repeatFlags matches the flags in the command that repeats a run.
 var repeatFlags = regexp.MustCompile(`-castaway\.seed=\d+ -castaway\.faults=[\d,]+`)
 
-// With each mistake (with -short, a sample), TestRaft must fail, show its evidence, and print flags that repeat the
-// failure.
+// With each mistake, TestRaft must fail, show its evidence, and print flags that repeat the failure. -short tries a
+// sample, and only COMPLETE tries every mistake in both styles.
 func TestMistakes(t *testing.T) {
 	for _, style := range styles {
 		for _, known := range rafts.Mistakes {
@@ -214,7 +214,8 @@ func TestMistakes(t *testing.T) {
 			}
 			isSample := known.Mistake == rafts.TermNotSaved ||
 				(known.Mistake == rafts.LockHeldOverRPC && style.name != "peers")
-			if testing.Short() && !isSample {
+			isRepetition := style.name == "mutex" && applies("peers", known.Mistake)
+			if !isSample && (testing.Short() || (isRepetition && !depth.Complete())) {
 				continue
 			}
 

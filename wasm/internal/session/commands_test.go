@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/castaway-kv/castaway/examples"
+	"github.com/castaway-kv/castaway/internal/depth"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
 	recorded "github.com/castaway-kv/castaway/linearize/history"
@@ -35,7 +36,7 @@ func seekTo(t testing.TB, s *Session, to int64) protocol.Frame {
 // back.
 func TestFrameDependsOnlyOnTime(t *testing.T) {
 	for name, text := range examples.All() {
-		if testing.Short() && name != "cas-counter" && name != "all-events" {
+		if !depth.Complete() && name != "cas-counter" && name != "all-events" {
 			continue
 		}
 		t.Run(name, func(t *testing.T) {
