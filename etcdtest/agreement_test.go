@@ -156,7 +156,7 @@ func TestRunAndExploreAgree(t *testing.T) {
 	depth.FewerChecks(t)
 	distinct := 0
 	rapid.Check(t, func(rt *rapid.T) {
-		p, s := drawProgram(rt), settings{maxFaults: 1, maxStall: 3 * time.Second}
+		p, s := drawProgram(rt), settings{maxFaults: 1, maxDelay: 3 * time.Second}
 		// causes has the fault for each part of an observation that no schedule has had yet.
 		causes := map[string]string{}
 		for _, s.seed = range rapid.SliceOfN(rapid.Uint64(), 3, 3).Draw(rt, "seeds") {

@@ -52,7 +52,7 @@ func init() {
 // [the guide]: https://github.com/castaway-kv/castaway/blob/main/docs/test/every-schedule.md
 func Explore(t *testing.T, test func(t *testing.T, cluster *Cluster), options ...Option) {
 	t.Helper()
-	s := applyOptions(t, settings{maxFaults: 1, maxStall: 3 * time.Second}, options)
+	s := applyOptions(t, settings{maxFaults: 1, maxDelay: 3 * time.Second}, options)
 	r := &runner{t: t, test: test, settings: s, call: gotest.IdentifyCall(t)}
 	if r.serveParent() {
 		return
@@ -147,7 +147,7 @@ func (e *explorer) chooseBatchSize() {
 func (e *explorer) usual(schedule explore.Schedule, trace explore.Trace) (_ explore.Trace, failure *result) {
 	switch {
 	case e.usualTrace == nil:
-	case len(schedule.Departures) == 0 && !slices.Equal(trace.Forks, e.usualTrace.Forks):
+	case len(schedule.Deviations) == 0 && !slices.Equal(trace.Forks, e.usualTrace.Forks):
 		trace = *e.usualTrace
 		trace.Caveats |= explore.Scheduler
 	case trace.HasDiverged && e.repeated <= attempts+e.schedules.Finished/100:
@@ -302,7 +302,7 @@ func (e *explorer) hasBegun(x *result) bool {
 
 func (e *explorer) runInChild(batch []explore.Schedule) *result {
 	x := e.spawn(task{Schedules: batch}, nil)
-	if x.ending == cutOff && len(batch[0].Departures) == 0 && e.firstRun != nil {
+	if x.ending == cutOff && len(batch[0].Deviations) == 0 && e.firstRun != nil {
 		return e.firstRun // which has the output of the test
 	}
 	return x

@@ -24,7 +24,7 @@ func (e *explorer) conclude() {
 		e.t.Error("etcdtest: nothing was explored: there is one schedule. Allow faults, or run clients concurrently")
 	case !s.IsComplete():
 		advice := " To get further, use fewer requests or a higher -castaway.max-schedules."
-		if bounds.Stall > 0 {
+		if bounds.Delay > 0 {
 			advice = " To get further, use fewer requests, MaxDelay(0), or a higher -castaway.max-schedules."
 		}
 		gotest.Announce(e.t, "etcdtest: warning: "+e.formatPass()+advice)
@@ -119,7 +119,7 @@ func (e *explorer) reportSchedule(name string, schedule explore.Schedule, first 
 		x.Reason = e.locateStall(x)
 	}
 
-	deviations := english.Count(len(schedule.Departures), "deviation")
+	deviations := english.Count(len(schedule.Deviations), "deviation")
 	page := steps.Report{
 		Output: x.output + x.Reason, Steps: x.steps.Fold(),
 		Verdict: fmt.Sprintf("The program fails in %s, with %s from the default order:", name, deviations),

@@ -37,12 +37,12 @@ type settings struct {
 
 	// The rest concerns only Explore. maxSchedules is 0 for the default.
 	maxFaults, maxSchedules int
-	maxStall                time.Duration
+	maxDelay                time.Duration
 	noReduction             bool
 }
 
 func (s *settings) bounds() explore.Bounds {
-	return explore.Bounds{Faults: s.maxFaults, Stall: s.maxStall, Kinds: s.kinds}
+	return explore.Bounds{Faults: s.maxFaults, Delay: s.maxDelay, Kinds: s.kinds}
 }
 
 // applyOptions returns s with the options applied. It fails the test if they are invalid, or no cluster can work.
@@ -184,7 +184,7 @@ func MaxFaults(n int) Option {
 // time passes meanwhile.
 func MaxDelay(d time.Duration) Option {
 	return func(s *settings) error {
-		s.maxStall = d
+		s.maxDelay = d
 		return checkAtLeast("MaxDelay", d, 0)
 	}
 }

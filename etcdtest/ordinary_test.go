@@ -219,7 +219,7 @@ func init() {
 	subjects["persists-during-recovery"] = subject{slow: true, options: outages, test: registerAgain(1000)}
 }
 
-// queueBehindSleeper needs two departures to fail, of which the first shows only in the queue for a mutex.
+// queueBehindSleeper needs two deviations to fail, of which the first shows only in the queue for a mutex.
 func queueBehindSleeper(t *testing.T, cluster *etcdtest.Cluster) {
 	var mu sync.Mutex
 	mu.Lock()

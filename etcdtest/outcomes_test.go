@@ -165,7 +165,7 @@ var observers = map[*outcome.Outcome]func(observer) bool{
 		_, err := o.client.Get(o.ctx, o.key, clientv3.WithRev(o.write()))
 		return errors.Is(err, rpctypes.ErrCompacted)
 	},
-	outcome.Stall: func(o observer) bool {
+	outcome.HeldMessage: func(o observer) bool {
 		result := make(chan error, 1)
 		go func() { result <- o.put() }()
 		return !o.exists(time.Second) && <-result == nil
@@ -267,7 +267,7 @@ func TestEachOutcomeOccurs(t *testing.T) {
 
 		t.Run(row.Name, func(t *testing.T) {
 			kind := cmp.Or(row.Kind, faults.LostResponse)
-			s := settings{maxFaults: 1, maxStall: 3 * time.Second, kinds: faults.Set{With: []faults.Kind{kind}}}
+			s := settings{maxFaults: 1, maxDelay: 3 * time.Second, kinds: faults.Set{With: []faults.Kind{kind}}}
 			if row.Needs != 0 {
 				search, isFound := findSchedule(t, s, func(c *Cluster) bool { return observe(c, 1, attempt) })
 				if !isFound || search.Finished == 1 {

@@ -15,9 +15,9 @@ import (
 type Bounds struct {
 	// Faults is the greatest number of faults.
 	Faults int
-	// Stall is the length of the only delay. It ends earlier just before a deadline, or by a departure at another step.
+	// Delay is the length of the only delay. It ends earlier just before a deadline, or by a deviation at another step.
 	// With 0, one response can still be overtaken.
-	Stall time.Duration
+	Delay time.Duration
 	Kinds faults.Set
 }
 
@@ -35,8 +35,8 @@ func (b Bounds) String() string {
 	}
 
 	switch isSlow := b.Kinds.Has(outcome.SlowResponse.Kind); {
-	case b.Stall > 0 && (isSlow || b.Kinds.Has(outcome.Stall.Kind)):
-		return fmt.Sprint(text, " and 1 delay of ", b.Stall)
+	case b.Delay > 0 && (isSlow || b.Kinds.Has(outcome.HeldMessage.Kind)):
+		return fmt.Sprint(text, " and 1 delay of ", b.Delay)
 	case isSlow:
 		return text + " and 1 overtaken response"
 	}

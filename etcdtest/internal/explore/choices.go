@@ -19,7 +19,7 @@ type choice struct {
 	rank    rank
 }
 
-// name says what kind of departure c would be.
+// name says what kind of deviation c would be.
 func (c choice) name() string {
 	switch {
 	case c.outcome != nil:
@@ -30,7 +30,7 @@ func (c choice) name() string {
 	return "other order"
 }
 
-// rank orders the departures of a schedule: those that are easier to understand come first.
+// rank orders the deviations of a schedule: those that are easier to understand come first.
 type rank int
 
 const (
@@ -45,12 +45,12 @@ const (
 func (r *Run) choices() []choice {
 	var ready, others []choice
 	for _, m := range r.pending {
-		switch isReady := m.stalledUntil <= r.now(); {
+		switch isReady := m.heldUntil <= r.now(); {
 		case isReady && m.traits.Has(outcome.Touch): // no request comes between the last one and this, without a pause
 			return r.appendOutcomes([]choice{{target: m}}, m, false)
 		case isReady:
 			ready = append(ready, choice{target: m})
-		case m.stalledAt < r.now():
+		case m.heldAt < r.now():
 			others = append(others, choice{target: m, rank: instantFault})
 		}
 	}
@@ -107,11 +107,11 @@ func (r *Run) matters(o *outcome.Outcome, m *message, isAlone bool) bool {
 		return len(r.errorsFor(o, m)) > 0
 	case outcome.StaleRead:
 		return len(r.changes) > 0
-	case outcome.Stall: // with other messages, serving those first comes to the same
-		return isAlone && m.beforeDeadline(r.config.Bounds.Stall) > 0
+	case outcome.HeldMessage: // with other messages, serving those first comes to the same
+		return isAlone && m.beforeDeadline(r.config.Bounds.Delay) > 0
 	case outcome.SlowResponse:
 		causesEvents := m.traits.Has(outcome.Write) && len(r.streams) > 0
-		return !isAlone || causesEvents || m.beforeDeadline(r.config.Bounds.Stall) > 0
+		return !isAlone || causesEvents || m.beforeDeadline(r.config.Bounds.Delay) > 0
 	}
 	return true
 }
@@ -119,7 +119,7 @@ func (r *Run) matters(o *outcome.Outcome, m *message, isAlone bool) bool {
 // errorsFor returns the errors that a client can get if its request m has the given fate.
 func (r *Run) errorsFor(fate *outcome.Outcome, m *message) (list []*outcome.Outcome) {
 	isLost := fate == outcome.LostRequest
-	// A delayed write only arrives by a departure, so that move covers its loss too.
+	// A delayed write only arrives by a deviation, so that move covers its loss too.
 	isCovered := isLost && outcome.LateWrite.Hits(m.traits, r.config.Bounds.Kinds)
 	isRepeatedRead := m.traits&(outcome.Write|outcome.Unrepeated) == 0
 

@@ -93,7 +93,7 @@ const progressInterval = 10 * time.Minute
 // passTime does what is due without a choice: leases that nobody has renewed expire, writes that must not be lost
 // arrive, and watchers report progress.
 func (r *Run) passTime() {
-	r.isDeparture = false
+	r.isDeviation = false
 	for _, request := range slices.Collect(r.machine.DueProposals(r.now())) {
 		if revoke, ok := request.(kv.LeaseRevokeRequest); ok {
 			r.expire(revoke.ID, "its TTL is over")
@@ -101,7 +101,7 @@ func (r *Run) passTime() {
 	}
 
 	for _, m := range r.boundToArrive() {
-		if m.stalledUntil <= r.now() {
+		if m.heldUntil <= r.now() {
 			r.serve(m, r.machine)
 		}
 	}
@@ -129,8 +129,8 @@ func (r *Run) nextTimer() time.Duration {
 	now := r.now()
 	next := min(r.waitEnd, r.machine.Wake(), now+10*time.Second) // for Config.Progress and idle watchers
 	for _, m := range append(r.boundToArrive(), r.pending...) {
-		if m.stalledUntil > now {
-			next = min(next, m.stalledUntil)
+		if m.heldUntil > now {
+			next = min(next, m.heldUntil)
 		}
 	}
 	return next

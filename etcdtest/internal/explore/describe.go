@@ -11,8 +11,8 @@ import (
 func (r *Run) describe(m *message, row figure.Row) {
 	if r.config.OnStep != nil {
 		row.Client = m.client.name
-		r.config.OnStep(steps.Step{Row: row, IsFault: r.isDeparture, Source: m.source, At: r.now()})
-		r.isDeparture = false
+		r.config.OnStep(steps.Step{Row: row, IsFault: r.isDeviation, Source: m.source, At: r.now()})
+		r.isDeviation = false
 	}
 }
 

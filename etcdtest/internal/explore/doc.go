@@ -11,20 +11,20 @@
 // at growing intervals, so that a lease can expire or a delayed request arrive in the middle of it.
 //
 // The first move in the list is the default: the newest message is served. So a client continues until it blocks,
-// unless its write has caused a watch event. Any other move is a departure, and a [Schedule] is a list of departures.
+// unless its write has caused a watch event. Any other move is a deviation, and a [Schedule] is a list of deviations.
 //
 // # All schedules
 //
 // A program can't be copied in the middle of a run, so each schedule starts from the beginning. A [Search] begins with
-// the one without departures. Each other move in the trace of a schedule, after its last departure, gives a new one
-// with one more. They wait in a queue, so the first failure has as few departures as any. This is iterative context
-// bounding (Musuvathi and Qadeer, PLDI 2007), with faults as further departures.
+// the one without deviations. Each other move in the trace of a schedule, after its last deviation, gives a new one
+// with one more. They wait in a queue, so the first failure has as few deviations as any. This is iterative context
+// bounding (Musuvathi and Qadeer, PLDI 2007), with faults as further deviations.
 //
 // # Reduction
 //
 // A deterministic client is in a state that only depends on what it has sent and received, and when. The hash of a
 // step covers that for every client, together with the store's history and the list of moves. If an earlier schedule
-// has had a step with the same hash, all that can follow is already in the queue, with no more departures. This
+// has had a step with the same hash, all that can follow is already in the queue, with no more deviations. This
 // partial-order reduction by caching (Musuvathi and Qadeer, MSR-TR-2007-12) needs no rules for which requests commute:
 //
 //	c1: get a, c2: get b        the same state in either order; so with a transaction that fails
@@ -34,6 +34,6 @@
 // follows from where they are, as does a count of lock holders. One that records their order can hide a failure.
 // So can one that records which of etcd's three timeouts a client has got, because they have the same hash.
 //
-// The hash also checks that the program is deterministic: a schedule must have, at its last departure, the hash that
+// The hash also checks that the program is deterministic: a schedule must have, at its last deviation, the hash that
 // was found there when the schedule was made.
 package explore

@@ -135,13 +135,13 @@ func (p program) run(t *testing.T, bounds Bounds, schedule Schedule) (outcome st
 	return outcome, trace
 }
 
-// outcomes returns the fewest departures with which a search finds each outcome of p.
+// outcomes returns the fewest deviations with which a search finds each outcome of p.
 func (p program) outcomes(t *testing.T, bounds Bounds, s *Search) map[string]int {
 	found := map[string]int{}
 	for next := s.Next(1); len(next) > 0; next = s.Next(1) {
 		outcome, trace := p.run(t, bounds, next[0])
 		if _, isKnown := found[outcome]; !isKnown {
-			found[outcome] = len(next[0].Departures)
+			found[outcome] = len(next[0].Deviations)
 		}
 		s.Add(trace)
 	}
@@ -158,19 +158,19 @@ func drawProgram(t *rapid.T) (program, Bounds) {
 	op := rapid.Custom(func(t *rapid.T) operation {
 		return operation{rapid.SampledFrom(verbs).Draw(t, "verb"), rapid.SampledFrom([]string{"a", "b"}).Draw(t, "key")}
 	})
-	const stall = 2500 * time.Millisecond
-	bounds := rapid.SampledFrom([]Bounds{{}, {Faults: 1}, {Stall: stall}, {Faults: 2}, {Faults: 1, Stall: stall}}).Draw(t, "bounds")
+	const delay = 2500 * time.Millisecond
+	bounds := rapid.SampledFrom([]Bounds{{}, {Faults: 1}, {Delay: delay}, {Faults: 2}, {Faults: 1, Delay: delay}}).Draw(t, "bounds")
 	bounds.Kinds.Without = rapid.SliceOfN(rapid.SampledFrom([]faults.Kind{faults.SlowResponse, faults.LostRequest}), 0, 4).Draw(t, "without")
 	n := rapid.IntRange(2, 3).Draw(t, "actors")
 	maxOperations := 5 - n
-	if bounds.Faults == 2 || (bounds.Faults > 0 && bounds.Stall > 0) { // otherwise, there are too many schedules
+	if bounds.Faults == 2 || (bounds.Faults > 0 && bounds.Delay > 0) { // otherwise, there are too many schedules
 		n, maxOperations = 2, 2
 	}
 	p.Actors = rapid.SliceOfN(rapid.SliceOfN(op, 1, maxOperations), n, n).Draw(t, "operations")
 	return p, bounds
 }
 
-// The reduction loses no outcome, and finds each with as few departures. Nor do shards lose any.
+// The reduction loses no outcome, and finds each with as few deviations. Nor do shards lose any.
 func TestReduction(t *testing.T) {
 	depth.SkipIfShort(t, "it explores programs without the reduction")
 	depth.FewerChecks(t)
@@ -193,8 +193,8 @@ func TestReduction(t *testing.T) {
 		compared, reduced, unreduced = compared+1, reduced+some.Finished, unreduced+all.Finished
 
 		for shard := range 2 {
-			for outcome, departures := range p.outcomes(t, bounds, &Search{Limit: limit, Shard: shard, Shards: 2}) {
-				if want[outcome] == departures {
+			for outcome, deviations := range p.outcomes(t, bounds, &Search{Limit: limit, Shard: shard, Shards: 2}) {
+				if want[outcome] == deviations {
 					delete(want, outcome)
 				}
 			}
@@ -236,9 +236,9 @@ func TestCounts(t *testing.T) {
 
 // A search that ends at its limit says how far it is complete, and needs no longer queue.
 func TestLimit(t *testing.T) {
-	// The steps 0 to 3 have two moves each, so there are 1, 4, 6, 4 and 1 schedules with 0 to 4 departures.
+	// The steps 0 to 3 have two moves each, so there are 1, 4, 6, 4 and 1 schedules with 0 to 4 deviations.
 	for limit, want := range map[int]string{
-		4: "only up to 0 dep", 5: "only up to 1 dep", 10: "only up to 1 dep", 11: "only up to 2 dep", 16: "All 16 sch",
+		4: "only up to 0 dev", 5: "only up to 1 dev", 10: "only up to 1 dev", 11: "only up to 2 dev", 16: "All 16 sch",
 	} {
 		s := &Search{Limit: limit, NoReduction: true}
 		for next := s.Next(1); len(next) > 0; next = s.Next(1) {

@@ -34,8 +34,8 @@ type message struct {
 	goroutine int
 	// source is the line of the program that has sent the message, or "".
 	source string
-	// The message is not served by default before stalledUntil, and not at all at the time stalledAt.
-	stalledAt, stalledUntil time.Duration
+	// The message is not served by default before heldUntil, and not at all at the time heldAt.
+	heldAt, heldUntil time.Duration
 	// isLate is set once the client has given up on a request that may still arrive.
 	isLate bool
 }
@@ -95,7 +95,7 @@ func (r *Run) collectMessages() {
 		if x.repeats[r.repeatKey(m)] >= maxRepeats {
 			r.trace.HasPolled = true
 			// A loop that only ends with its deadline must still get there.
-			m.stalledAt, m.stalledUntil = r.now(), r.now()+cmp.Or(m.beforeDeadline(pollDelay), pollDelay)
+			m.heldAt, m.heldUntil = r.now(), r.now()+cmp.Or(m.beforeDeadline(pollDelay), pollDelay)
 		}
 	}
 	r.pending = slices.Concat(r.watchResponses(), incoming, r.pending)

@@ -41,8 +41,8 @@ func (r *Run) apply(m *message, o *outcome.Outcome) {
 		r.serve(m, r.laggingMember(1+r.chooseVariant(len(r.changes))))
 	case outcome.Compacted:
 		r.compactBefore(m)
-	case outcome.Stall:
-		r.stall(m)
+	case outcome.HeldMessage:
+		r.hold(m)
 	case outcome.SlowResponse:
 		r.delayResponse(m)
 	case outcome.Resumed:
@@ -161,7 +161,7 @@ func (r *Run) fail(m *message, fate *outcome.Outcome, kind move.Kind) {
 	variant := r.chooseVariant(len(errors))
 	e := errors[variant]
 	if variant > 0 {
-		r.trace.LastDeparture = e.Name
+		r.trace.LastDeviation = e.Name
 	}
 
 	row, _ := r.perform(m, r.machine, kind)
@@ -187,7 +187,7 @@ func (r *Run) fail(m *message, fate *outcome.Outcome, kind move.Kind) {
 
 // makeLate leaves a write in the network. Unless it may be lost, it arrives by itself soon after its client continues.
 func (r *Run) makeLate(m *message, untilClientContinues time.Duration) {
-	m.isLate, m.stalledUntil = true, r.now()+untilClientContinues+time.Second
+	m.isLate, m.heldUntil = true, r.now()+untilClientContinues+time.Second
 	r.delayed = append(r.delayed, m)
 }
 
@@ -208,7 +208,7 @@ func (r *Run) sendError(m *message, e *outcome.Outcome) {
 	switch {
 	case e == outcome.OwnDeadline:
 	case e.Needs.Has(outcome.Patient):
-		r.mayDelay = false // this is the stall
+		r.mayDelay = false // this is the delay
 		time.AfterFunc(m.untilError(e), func() { m.results <- result{err: e.Err} })
 	case m.traits.Has(outcome.Unrepeated):
 		m.results <- result{err: e.Err}
@@ -230,10 +230,10 @@ func (r *Run) laggingMember(lag int) *machine.Machine {
 	return member
 }
 
-// stall holds m back for a while.
-func (r *Run) stall(m *message) {
-	length := m.beforeDeadline(r.config.Bounds.Stall)
-	m.stalledAt, m.stalledUntil = r.now(), r.now()+length
+// hold delays m for a while.
+func (r *Run) hold(m *message) {
+	length := m.beforeDeadline(r.config.Bounds.Delay)
+	m.heldAt, m.heldUntil = r.now(), r.now()+length
 	r.describeHeld(m, fmt.Sprintf("is held back for up to %v:", length))
 }
 
@@ -243,7 +243,7 @@ func (r *Run) delayResponse(m *message) {
 	row.Title = "with a slow response:"
 	r.describe(m, row)
 
-	m.stalledAt, m.stalledUntil = -1, r.now()+m.beforeDeadline(r.config.Bounds.Stall)
+	m.heldAt, m.heldUntil = -1, r.now()+m.beforeDeadline(r.config.Bounds.Delay)
 	m.body, m.traits = response, 0
 	m.identity.Bytes(response.content)
 	r.pending = append(without(r.pending, m), m)
@@ -349,7 +349,7 @@ func (r *Run) pause(m *message) {
 	leases := slices.DeleteFunc(r.machine.Leases().List(), isReliable)
 	chosen, length := r.chooseVariant(len(leases)), r.beyondLeases()
 
-	m.stalledAt, m.stalledUntil, m.traits = r.now(), r.outlast(length), 0
+	m.heldAt, m.heldUntil, m.traits = r.now(), r.outlast(length), 0
 	r.describeEvent(m, fmt.Sprintf("a goroutine is suspended for up to %v before it %s", length, m.body))
 	if len(leases) > 0 {
 		r.expire(leases[chosen], "during the pause")

@@ -78,10 +78,10 @@ type Run struct {
 	waited, waitEnd time.Duration
 
 	steps int
-	// departures are those of the schedule that are still to come.
-	departures []Departure
-	// isDeparture is set if the current move is one, until it has been described.
-	isDeparture bool
+	// deviations are those of the schedule that are still to come.
+	deviations []Deviation
+	// isDeviation is set if the current move is one, until it has been described.
+	isDeviation bool
 	trace       Trace
 	// decisions is a hash of the choices that the current move has made so far, and path one of all choices.
 	decisions, path mix.Hash
@@ -120,7 +120,7 @@ func Start(config Config) *Run {
 		wake: make(chan struct{}, 1), stopped: make(chan struct{}),
 		machine: machine.New(machine.DefaultConfig(1)),
 		leases:  map[kv.LeaseID]*lease{}, nextProgress: progressInterval,
-		faultsLeft: config.Bounds.Faults, mayDelay: true, departures: config.Schedule.Departures,
+		faultsLeft: config.Bounds.Faults, mayDelay: true, deviations: config.Schedule.Deviations,
 	}
 	r.program = &client{run: r}
 	r.machine.Promote(0, 0) // only a leader's machine expires leases
@@ -133,17 +133,17 @@ func (r *Run) Stop() Trace {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	close(r.stopped)
-	r.trace.HasDiverged = r.trace.HasDiverged || len(r.departures) > 0
+	r.trace.HasDiverged = r.trace.HasDiverged || len(r.deviations) > 0
 	return r.trace
 }
 
-// EndFaults ends a stall, discards the delayed requests that may be lost, and allows no further fault.
+// EndFaults ends a delay, discards the delayed requests that may be lost, and allows no further fault.
 func (r *Run) EndFaults() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.faultsLeft, r.mayDelay, r.delayed = 0, false, r.boundToArrive()
 	for _, m := range slices.Concat(r.pending, r.delayed) {
-		m.stalledUntil = 0
+		m.heldUntil = 0
 	}
 	r.notify()
 }
@@ -183,7 +183,7 @@ func (r *Run) step(choices []choice) {
 	index := r.decide(others)
 	chosen := choices[index]
 	if index > 0 {
-		r.isDeparture, r.trace.LastDeparture = true, chosen.name()
+		r.isDeviation, r.trace.LastDeviation = true, chosen.name()
 	}
 
 	if chosen.target != nil {
@@ -198,7 +198,7 @@ func (r *Run) step(choices []choice) {
 }
 
 // chooseVariant returns which of n variants of the current move is made, such as which error. Any but the first is a
-// further departure, so that variants don't keep the search from the other moves.
+// further deviation, so that variants don't keep the search from the other moves.
 func (r *Run) chooseVariant(n int) int {
 	if n < 2 {
 		return 0
@@ -210,9 +210,9 @@ func (r *Run) chooseVariant(n int) int {
 func (r *Run) decide(others [numRanks]int) (index int) {
 	fork := Fork{Step: r.steps, Moves: others, IsVariant: r.decisions != 0}
 	switch n := fork.end(numRanks); {
-	case len(r.departures) > 0 && r.departures[0].Step == r.steps:
-		index = r.depart(n)
-	case len(r.departures) == 0 && n > 1 && !r.trace.HasDiverged:
+	case len(r.deviations) > 0 && r.deviations[0].Step == r.steps:
+		index = r.deviate(n)
+	case len(r.deviations) == 0 && n > 1 && !r.trace.HasDiverged:
 		fork.State = r.hash(n)
 		r.trace.Forks = append(r.trace.Forks, fork)
 	}
@@ -227,15 +227,15 @@ func (r *Run) decide(others [numRanks]int) (index int) {
 	return index
 }
 
-// depart returns the index of the next departure among n choices, or 0 if the program has diverged.
-func (r *Run) depart(n int) int {
-	index := r.departures[0].Move
-	r.departures = r.departures[1:]
+// deviate returns the index of the next deviation among n choices, or 0 if the program has diverged.
+func (r *Run) deviate(n int) int {
+	index := r.deviations[0].Move
+	r.deviations = r.deviations[1:]
 
 	expected := r.config.Schedule.State
-	isOtherState := len(r.departures) == 0 && expected != 0 && expected != r.hash(n)
+	isOtherState := len(r.deviations) == 0 && expected != 0 && expected != r.hash(n)
 	if isOtherState || index >= n {
-		r.trace.HasDiverged, r.departures = true, nil
+		r.trace.HasDiverged, r.deviations = true, nil
 		return 0
 	}
 	return index
@@ -257,7 +257,7 @@ func (r *Run) hash(numChoices int) mix.Hash {
 	for _, m := range slices.Concat(r.pending, r.delayed) {
 		h.Word(uint64(m.client.number)) //nolint:gosec // positive
 		h.Word(m.identity.Sum())
-		h.Word(uint64(m.stalledUntil)) //nolint:gosec // not negative
+		h.Word(uint64(m.heldUntil)) //nolint:gosec // not negative
 	}
 
 	// The requests don't show the order in the queue for a mutex, so such a state equals none of another schedule.

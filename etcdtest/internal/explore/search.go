@@ -11,25 +11,25 @@ import (
 	"github.com/castaway-kv/castaway/internal/mix"
 )
 
-// Departure is a step, counted from 0, that makes the move with the given index instead of the first.
-type Departure struct{ Step, Move int }
+// Deviation is a step, counted from 0, that makes the move with the given index instead of the first.
+type Deviation struct{ Step, Move int }
 
 // Schedule determines a run. A pointer to it can be the value of a flag.
 type Schedule struct {
-	// Departures are in the order of their steps.
-	Departures []Departure
-	// State is the hash that the step of the last departure must have, or 0 if that is not known.
+	// Deviations are in the order of their steps.
+	Deviations []Deviation
+	// State is the hash that the step of the last deviation must have, or 0 if that is not known.
 	State mix.Hash
 }
 
 // String returns a list such as "3:1,8:2", or "default".
 func (s Schedule) String() string {
-	if len(s.Departures) == 0 {
+	if len(s.Deviations) == 0 {
 		return "default"
 	}
 
 	var texts []string
-	for _, d := range s.Departures {
+	for _, d := range s.Deviations {
 		texts = append(texts, fmt.Sprint(d.Step, ":", d.Move))
 	}
 	return strings.Join(texts, ",")
@@ -39,9 +39,9 @@ func (s Schedule) String() string {
 func (s *Schedule) Set(text string) error {
 	*s = Schedule{}
 	for part := range strings.SplitSeq(text, ",") {
-		var d Departure
+		var d Deviation
 		if _, err := fmt.Sscanf(part, "%d:%d", &d.Step, &d.Move); err == nil && d.Step >= s.nextStep() && d.Move > 0 {
-			s.Departures = append(s.Departures, d)
+			s.Deviations = append(s.Deviations, d)
 		}
 	}
 
@@ -51,18 +51,18 @@ func (s *Schedule) Set(text string) error {
 	return nil
 }
 
-// nextStep returns the first step after the last departure.
+// nextStep returns the first step after the last deviation.
 func (s Schedule) nextStep() int {
-	if n := len(s.Departures); n > 0 {
-		return s.Departures[n-1].Step + 1
+	if n := len(s.Deviations); n > 0 {
+		return s.Deviations[n-1].Step + 1
 	}
 	return 0
 }
 
 // Trace is what a search needs to know of a run.
 type Trace struct {
-	// LastDeparture names the kind of the last departure. Forks are the steps after it that had several moves.
-	LastDeparture string
+	// LastDeviation names the kind of the last deviation. Forks are the steps after it that had several moves.
+	LastDeviation string
 	Forks         []Fork
 	// HasDiverged is set if the program has not repeated what it did when the schedule was made. The run has then
 	// continued in the default order, and has no forks.
@@ -74,7 +74,7 @@ type Trace struct {
 	Caveats    Caveats
 }
 
-// AfterFailure returns the trace of a schedule that has failed. Further departures would mostly repeat the failure, but
+// AfterFailure returns the trace of a schedule that has failed. Further deviations would mostly repeat the failure, but
 // the variants of its last one have not been tried.
 func (t Trace) AfterFailure() Trace {
 	t.Forks = slices.DeleteFunc(t.Forks, func(f Fork) bool { return !f.IsVariant })
@@ -100,12 +100,12 @@ func (f Fork) end(r rank) int {
 	return index
 }
 
-// Search lists the schedules of a program, those with the fewest departures first. Its result depends only on the order
+// Search lists the schedules of a program, those with the fewest deviations first. Its result depends only on the order
 // of the traces, so several schedules can run at once.
 type Search struct {
 	// Limit is the greatest number of schedules. It also limits the memory of the queue.
 	Limit int
-	// The schedules with one departure are dealt to Shards searches, together with all that follow from them. This one
+	// The schedules with one deviation are dealt to Shards searches, together with all that follow from them. This one
 	// is number Shard, from 0. Shards may be 0 for one. If there are too few schedules, the extra shards repeat others.
 	Shard, Shards int
 	// NoReduction also runs the schedules that continue from a state that has been reached before.
@@ -121,15 +121,15 @@ type Search struct {
 	queue []*node
 	// seen holds recent states, each at an index that its hash determines. To forget one only costs time.
 	seen []mix.Hash
-	// firstDepartures is the number of schedules with one departure in all shards, and dealt counts them again.
-	firstDepartures, dealt int
+	// firstDeviations is the number of schedules with one deviation in all shards, and dealt counts them again.
+	firstDeviations, dealt int
 	hasPolled              bool
 	tried                  map[string]int
 }
 
 const maxSeen = 1 << 20
 
-// node is a schedule that adds a departure to an earlier one. nil is the default schedule.
+// node is a schedule that adds a deviation to an earlier one. nil is the default schedule.
 type node struct {
 	parent     *node
 	step, move int32
@@ -140,7 +140,7 @@ func (n *node) schedule() Schedule {
 	if n == nil {
 		return Schedule{}
 	}
-	return Schedule{append(n.parent.schedule().Departures, Departure{int(n.step), int(n.move)}), n.state}
+	return Schedule{append(n.parent.schedule().Deviations, Deviation{int(n.step), int(n.move)}), n.state}
 }
 
 // Next returns up to n of the schedules that come next, without removing them. It is empty at the end of the search.
@@ -162,7 +162,7 @@ func (s *Search) Add(t Trace) {
 		s.seen, s.tried = make([]mix.Hash, maxSeen), map[string]int{}
 	} else {
 		parent, s.queue = s.queue[0], s.queue[1:]
-		s.tried[t.LastDeparture]++
+		s.tried[t.LastDeviation]++
 	}
 	s.Finished++
 	s.hasPolled = s.hasPolled || t.HasPolled
@@ -179,7 +179,7 @@ func (s *Search) Add(t Trace) {
 		if isNew := s.visit(f.State); isNew || s.NoReduction {
 			forks = append(forks, f)
 			if parent == nil {
-				s.firstDepartures += f.end(numRanks) - 1
+				s.firstDeviations += f.end(numRanks) - 1
 			}
 		}
 	}
@@ -204,7 +204,7 @@ func (s *Search) enqueue(parent *node, f Fork, from, to int) {
 	for i := from; i < to; i++ {
 		isOwn := true
 		if parent == nil {
-			shards := min(max(s.Shards, 1), s.firstDepartures)
+			shards := min(max(s.Shards, 1), s.firstDeviations)
 			isOwn = s.dealt%shards == s.Shard%shards
 			s.dealt++
 		}
@@ -217,7 +217,7 @@ func (s *Search) enqueue(parent *node, f Fork, from, to int) {
 }
 
 // HasChoices reports whether the program has more than one schedule.
-func (s *Search) HasChoices() bool { return s.firstDepartures > 0 }
+func (s *Search) HasChoices() bool { return s.firstDeviations > 0 }
 
 // IsComplete reports whether all schedules have finished.
 func (s *Search) IsComplete() bool { return s.Finished > 0 && len(s.queue) == 0 }
@@ -232,7 +232,7 @@ func (s *Search) FormatPass(b Bounds) string {
 	if s.IsComplete() {
 		return fmt.Sprintf("All %s %v passed.", text, b)
 	}
-	deviations := english.Count(len(s.queue[0].schedule().Departures)-1, "deviation")
+	deviations := english.Count(len(s.queue[0].schedule().Deviations)-1, "deviation")
 	return fmt.Sprintf("%s %v passed, complete only up to %s from the default order.", text, b, deviations)
 }
 

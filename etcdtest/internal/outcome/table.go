@@ -45,7 +45,7 @@ var (
 		Name: "new term or member", Kind: faults.Transfer,
 		Text: "the term, the leader and the responding member differ between responses",
 	})
-	Stall = add(Outcome{
+	HeldMessage = add(Outcome{
 		Name: "delay", Class: Delay, Needs: Message, Kind: faults.ClientPartition,
 		Text: "a request or an event is held back while time passes",
 	})

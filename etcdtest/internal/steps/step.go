@@ -13,7 +13,7 @@ import (
 // Step is a line of a report.
 type Step struct {
 	figure.Row
-	// IsFault is set for a fault or its end and, under Explore, for any other departure from the default order.
+	// IsFault is set for a fault or its end and, under Explore, for any other deviation from the default order.
 	IsFault bool `json:",omitempty"`
 	// Source has the line of the program that has sent the request, and its callers. It may be "".
 	Source string `json:",omitempty"`
