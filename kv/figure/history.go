@@ -85,9 +85,8 @@ type Comparison struct {
 
 // Step is a request, and what has happened to it.
 type Step struct {
-	Client string
-	Move   move.Kind
-	// Request is nil if the client could not make a valid one.
+	Client  string
+	Move    move.Kind
 	Request kv.Request
 	// Response is nil if Err is set, or the store has not executed the request.
 	Response kv.Response
@@ -100,12 +99,9 @@ type Step struct {
 // Row returns the step as a row of a history.
 func (s Step) Row() Row {
 	row := Row{Kind: PendingRow, Client: s.Client}
-	switch {
-	case s.Request == nil:
-		row.Status, row.Tone = "not sent", Unknown
-	case s.Response == nil && s.Err == nil:
+	if s.Response == nil && s.Err == nil {
 		row.Request = FormatRequest(s.Request, s.Owners)
-	default:
+	} else {
 		row = s.executedRow()
 	}
 
@@ -197,24 +193,20 @@ func RevisionRow(events []kv.Event, owners LeaseOwners) Row {
 func Compare(store *mvcc.Store, c kv.Compare, owners LeaseOwners) Comparison {
 	found, _ := store.Range(kv.RangeRequest{Span: c.Span()})
 	f := c.Explain(found.KVs)
-
-	subject := c.Span()
-	actual := side(c.Target, c.Target.Number(f.Pair), f.Pair.Value, owners)
-	switch {
-	case f.Failed && f.Cause != kv.Missing:
-		subject = kv.Span{Key: f.Pair.Key}
-	case len(found.KVs) > 1:
-		actual = Value{Text: "several"}
-	case f.Failed && c.Target == kv.TargetValue:
-		actual = Value{Text: "no key"}
+	if f.Failed {
+		return Mismatch(f, owners)
 	}
 
+	actual := side(c.Target, c.Target.Number(f.Pair), f.Pair.Value, owners)
+	if len(found.KVs) > 1 {
+		actual = Value{Text: "several"}
+	}
 	return Comparison{
-		Subject:  fmt.Sprintf("%v(%v)", c.Target, subject),
+		Subject:  fmt.Sprintf("%v(%v)", c.Target, c.Span()),
 		Operator: formatOperator(c.Operator),
 		Expected: side(c.Target, c.Number, c.Value, owners),
 		Actual:   actual,
-		Holds:    !f.Failed,
+		Holds:    true,
 	}
 }
 
