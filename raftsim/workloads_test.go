@@ -112,7 +112,10 @@ func TestLockRuns(t *testing.T) {
 				holds += w.Record().LockHolds().Len()
 				stale += len(lock.StaleWrites(w))
 			})
-			if depth.Complete() && (fenced != (stale == 0) || overlapping == 0 || holds < 500) {
+			if fenced && stale > 0 {
+				t.Errorf("%d stale writes despite fencing", stale)
+			}
+			if depth.Complete() && ((!fenced && stale == 0) || overlapping == 0 || holds < 500) {
 				t.Errorf("%d lock holds, %d overlap, %d stale writes", holds, overlapping, stale)
 			}
 		})

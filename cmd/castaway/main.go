@@ -47,7 +47,7 @@ Exit status, unless the command says otherwise:
   0    success
   1    a check failed, or the command could not do its work (a port in use, say)
   2    invalid input
-  3    a check reached its limit without a verdict
+  3    there is no verdict, for example because a check reached its limit
   4    Castaway has a bug
   130  an interrupt (Ctrl-C) ended the command
   143  SIGTERM ended the command`,

@@ -199,12 +199,12 @@ func verdicts(t *testing.T, name string, i int, flags ...string) (inBrowser, inG
 // Without COMPLETE, it tries only one wrong answer to each exercise. TestSameCounts tries a correct one.
 func TestSameVerdicts(t *testing.T) {
 	depth.SkipIfShort(t, "it explores thirty programs")
-	const sample = 3
+	const wrongAnswerIndex = 3
 	for _, name := range slices.Sorted(maps.Keys(answers)) {
 		t.Run(name, func(t *testing.T) {
 			var wrong int
 			for i := range answers[name] {
-				if i != sample && !depth.Complete() {
+				if i != wrongAnswerIndex && !depth.Complete() {
 					continue
 				}
 				inBrowser, inGo := verdicts(t, name, i)

@@ -27,11 +27,7 @@ func TestTestingPage(t *testing.T) {
 		return string(text)
 	}
 
-	// Unlike a replace line, a workspace reuses the packages that were compiled for this test.
-	files := map[string]string{
-		"go.mod":  "module example.com/page\n\ngo 1.26.0\n",
-		"go.work": fmt.Sprintf("go 1.26.0\n\nuse .\nuse %q\n", root),
-	}
+	files := map[string]string{}
 	blocks := strings.Split(read("docs/test/state-machines.md")+read("docs/reference/simtest.md"), "```go\n")[1:]
 	for i, block := range blocks {
 		code, _, _ := strings.Cut(block, "```")
@@ -49,7 +45,8 @@ func TestTestingPage(t *testing.T) {
 		}
 	}
 
-	cmd := exec.Command("go", "test", "-vet=off", "-v", "./...")
+	// Unlike a replace line, a workspace reuses the packages that were compiled for this test.
+	cmd := exec.Command("sh", "-ec", `go mod init example.com/page; go work init . "$0"; go test -vet=off -v ./...`, root)
 	cmd.Dir, cmd.Env = dir, append(os.Environ(), "GOWORK=")
 	if !depth.Complete() {
 		cmd.Env = append(cmd.Env, "CASTAWAY_SEEDS=10")

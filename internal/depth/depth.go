@@ -29,7 +29,7 @@ func Seeds(few, many int) uint64 { return uint64(Count(few, many)) }
 // FewerChecks lets a costly property test try as few cases as with -short, unless COMPLETE is set or the caller of
 // go test has chosen another number. The test must not be parallel, because the number is a flag of package rapid.
 func FewerChecks(t testing.TB) {
-	const byDefault, few = "100", "20"
+	const byDefault, few = "100", "20" // rapid's default, and the fifth of it that rapid uses with -short
 	checks := flag.Lookup("rapid.checks").Value
 	if Complete() || testing.Short() || checks.String() != byDefault {
 		return

@@ -24,7 +24,7 @@ soak-newest: ## etcdtest with the newest releases of gRPC and clientv3 (ARGS: fl
 	rm -rf bin/newest && mkdir -p bin/newest
 	cd bin/newest && go mod init newest && go get $(NEWEST:=@latest) && GOWORK= go work init . ../..
 	GOWORK="$(CURDIR)/bin/newest/go.work" go list -m $(NEWEST)
-	GOWORK="$(CURDIR)/bin/newest/go.work" go test -count=1 -timeout 1h ./etcdtest/... $(ARGS)
+	GOWORK="$(CURDIR)/bin/newest/go.work" $(SOAK_TEST) ./etcdtest/... $(ARGS)
 
 soak-mutants: ## The fuzzer and the tests against 100 mutants (ARGS: flags and packages; see go doc ./tools/mutate).
 	go run ./tools/mutate -n $(call runs,100) $(ARGS)

@@ -80,7 +80,7 @@ func (c *Child[Task, Record]) Run(ctx context.Context, command *exec.Cmd, task T
 	var output tail.Buffer
 	command.Stdout, command.Stderr, command.Dir = &output, &output, startDir
 	command.Env = append(command.Env, c.variable+"="+file.Name(), "GORACE=atexit_sleep_ms=0 "+os.Getenv("GORACE"))
-	command.Env = append(command.Env, rareCollections())
+	command.Env = append(command.Env, gogcEnv())
 	command.WaitDelay = time.Second // a process that the test has started may keep the output open
 	if err := command.Start(); err != nil {
 		return exit, err
@@ -97,8 +97,8 @@ func (c *Child[Task, Record]) Run(ctx context.Context, command *exec.Cmd, task T
 	return Exit[Record]{records, string(output.Bytes()), command.ProcessState}, err
 }
 
-// rareCollections returns the variable that makes a short-lived Go process trade memory for CPU time.
-func rareCollections() string { return "GOGC=" + cmp.Or(os.Getenv("GOGC"), "400") }
+// gogcEnv returns the variable that makes a short-lived Go process trade memory for CPU time.
+func gogcEnv() string { return "GOGC=" + cmp.Or(os.Getenv("GOGC"), "400") }
 
 // readRecords parses the lines after the task. It ignores an incomplete last one, which a crash may leave.
 func readRecords[Record any](name string) (records []Record, err error) {

@@ -72,7 +72,7 @@ func (b *Build) run(ctx context.Context, args ...string) ([]byte, error) {
 	var stderr bytes.Buffer
 	cmd := exec.CommandContext(ctx, b.goCommand, args...) //nolint:gosec // the flags of this binary
 	cmd.Stderr, cmd.Dir = &stderr, startDir
-	cmd.Env = slices.Concat(cmd.Environ(), b.env, []string{rareCollections()})
+	cmd.Env = slices.Concat(cmd.Environ(), b.env, []string{gogcEnv()})
 	out, err := cmd.Output()
 	if err != nil {
 		err = fmt.Errorf("go %s: %s", args[0], cmp.Or(firstError(stderr.String(), b.Overlay), err.Error()))

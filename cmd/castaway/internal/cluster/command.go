@@ -180,7 +180,7 @@ func (o *options) addFlags(f *pflag.FlagSet) {
 	f.Var((*faultKinds)(&o.kinds.With), "with",
 		"also inject these `kinds` of faults, which are off by default: "+faultKinds(faults.OnRequest()).join(", "))
 	f.DurationVar(&o.faultsFor, "faults-for", 0,
-		"stop the random faults after this `time` in each run (default with COMMAND: half of --timeout)")
+		"stop the random faults this `time` after they start or restart (default with COMMAND: half of --timeout)")
 	f.DurationVar(&o.timeout, "timeout", 10*time.Minute, "fail a run if COMMAND takes longer than this `time`")
 	f.DurationVar(&o.shrinkFor, "shrink-for", 5*time.Minute,
 		"shrink a failure for at most this `time`; 0 turns shrinking off")

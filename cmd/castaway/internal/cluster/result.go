@@ -95,7 +95,7 @@ func (s *session) check(failure string) *result {
 
 	if s.cluster.NeedsFaults.Load() && r.HasFaults && len(r.Faults) == 0 {
 		r.Warning = cmp.Or(r.Warning, "no random fault happened, only those that the test chose. "+
-			"After end-faults, send start-faults to turn the random faults back on")
+			"Random faults are off between end-faults and start-faults")
 	}
 	if !r.hasClients() {
 		r.report(seedtest.Untested, simserver.ErrNoRequests.Error())

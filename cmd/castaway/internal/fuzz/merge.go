@@ -19,7 +19,7 @@ import (
 // newFuzzMergeCommand returns castaway fuzz merge, which combines the results in several fuzzing output directories.
 func newFuzzMergeCommand() *cobra.Command {
 	var asJSON bool
-	var into string
+	var outDir string
 	cmd := &cobra.Command{
 		Use:   "merge DIR…",
 		Short: "Combine the results of a search on several machines",
@@ -33,26 +33,26 @@ unfinished or from another version of Castaway, and 0 if all are complete.`,
   castaway fuzz merge shard-0 shard-1 --out all`,
 		Args: cli.ArgCount(1, -1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return separateFailures(cmd, runMerge(cmd.OutOrStdout(), args, into, asJSON))
+			return separateFailures(cmd, runMerge(cmd.OutOrStdout(), args, outDir, asJSON))
 		},
 	}
 
 	cmd.Flags().BoolVar(&asJSON, "json", false, "print the result as JSON")
-	cmd.Flags().StringVar(&into, "out", "", "write the saved runs of all shards, and a report, to this `directory`")
+	cmd.Flags().StringVar(&outDir, "out", "", "write the saved runs of all shards, and a report, to this `directory`")
 	return cmd
 }
 
 // runMerge implements castaway fuzz merge.
-func runMerge(out io.Writer, dirs []string, into string, asJSON bool) error {
-	total, err := merge(dirs, into)
+func runMerge(out io.Writer, dirs []string, outDir string, asJSON bool) error {
+	total, err := merge(dirs, outDir)
 	if err != nil {
 		return err
 	}
 
 	text := formatTotal(total)
-	if into != "" {
-		report := filepath.Join(into, reportFile)
-		if err := (&campaignReport{total: total}).save(report, into); err != nil {
+	if outDir != "" {
+		report := filepath.Join(outDir, reportFile)
+		if err := (&campaignReport{total: total}).save(report, outDir); err != nil {
 			return err
 		}
 		text += "report: " + report + "\n"
