@@ -61,15 +61,22 @@ func (g Goroutine) IsTest() bool { return g.Calls("testing.tRunner") }
 // ErrUnreadable means that a stack dump has an unknown format.
 var ErrUnreadable = errors.New("this version of Castaway can't read the stack traces of " + runtime.Version())
 
-// Dump is runtime.Stack. Tests replace it to imitate another version of Go.
-var Dump = runtime.Stack
+var (
+	writeDump    = runtime.Stack
+	mayUseFastID = sync.OnceValue(isFastIDRight)
+)
+
+// SetDump replaces runtime.Stack, so that a test can imitate another version of Go.
+func SetDump(stack func(buffer []byte, all bool) int) {
+	writeDump, mayUseFastID = stack, sync.OnceValue(isFastIDRight)
+}
 
 // Goroutines returns all goroutines of this process, or none and [ErrUnreadable].
 func Goroutines() ([]Goroutine, error) {
 	var dump string
 	for size := 1 << 20; dump == ""; size *= 2 {
 		buffer := make([]byte, size)
-		if n := Dump(buffer, true); n < size {
+		if n := writeDump(buffer, true); n < size {
 			dump = string(buffer[:n])
 		}
 	}
@@ -88,7 +95,7 @@ func Goroutines() ([]Goroutine, error) {
 
 // CurrentID returns the ID of the calling goroutine, or 0 if it can't be read.
 func CurrentID() int {
-	if isFastIDRight() {
+	if mayUseFastID() {
 		return int(goid.Get())
 	}
 	return idFromDump()
@@ -96,14 +103,14 @@ func CurrentID() int {
 
 // isFastIDRight reports whether package goid knows where this version of Go keeps the ID. rafttest needs the ID at each
 // call of Lock, where a stack dump is too slow.
-var isFastIDRight = sync.OnceValue(func() bool {
+func isFastIDRight() bool {
 	id := idFromDump()
 	return id != 0 && int64(id) == goid.Get()
-})
+}
 
 func idFromDump() int {
 	header := make([]byte, 32) // "goroutine 7 [running]:"
-	Dump(header, false)
+	writeDump(header, false)
 	number, _, _ := bytes.Cut(bytes.TrimPrefix(header, []byte("goroutine ")), []byte(" "))
 	id, _ := strconv.Atoi(string(number))
 	return id

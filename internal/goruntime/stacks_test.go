@@ -35,10 +35,10 @@ func TestParse(t *testing.T) {
 
 // changeDumps imitates a version of Go whose stack dumps have another text in place of old.
 func changeDumps(t *testing.T, old, text string) {
-	t.Cleanup(func() { Dump = runtime.Stack })
-	Dump = func(b []byte, all bool) int {
+	t.Cleanup(func() { SetDump(runtime.Stack) })
+	SetDump(func(b []byte, all bool) int {
 		return copy(b, strings.ReplaceAll(string(b[:runtime.Stack(b, all)]), old, text))
-	}
+	})
 }
 
 func TestDumpIsReadCompletelyOrNotAtAll(t *testing.T) {
@@ -86,5 +86,13 @@ func TestIsKnown(t *testing.T) {
 		if IsKnown() != want {
 			t.Errorf("%q: want %t", release, want)
 		}
+	}
+}
+
+// With a supported Go, the ID needs no stack dump.
+func TestCurrentID(t *testing.T) {
+	SkipIfUnknown(t)
+	if !mayUseFastID() || CurrentID() != idFromDump() {
+		t.Errorf("package goid does not know %s: upgrade it", runtime.Version())
 	}
 }

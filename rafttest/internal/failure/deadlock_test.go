@@ -90,11 +90,11 @@ func TestDeadlockDuringPanic(t *testing.T) {
 // Without readable stacks, only a cycle of known goroutines is certain.
 func TestUnreadableDumpIsNoEvidence(t *testing.T) {
 	goruntime.SkipIfUnknown(t)
-	defer func() { goruntime.Dump = runtime.Stack }()
+	defer goruntime.SetDump(runtime.Stack)
 	for _, damaged := range []string{"goroutine ", "["} {
-		goruntime.Dump = func(b []byte, all bool) int {
+		goruntime.SetDump(func(b []byte, all bool) int {
 			return copy(b, strings.ReplaceAll(string(b[:runtime.Stack(b, all)]), damaged, "?"))
-		}
+		})
 		for _, d := range deadlockCases {
 			f, certain := d.diagnose(t)
 			provable := damaged == "[" && slices.Contains([]string{"twice", "order", "upgrade"}, d.name)

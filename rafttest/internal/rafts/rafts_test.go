@@ -146,7 +146,7 @@ const unreadableEnv = "CASTAWAY_TEST_UNREADABLE_DUMPS"
 
 func init() {
 	if os.Getenv(unreadableEnv) != "" {
-		goruntime.Dump = func(b []byte, _ bool) int { return copy(b, "another format") }
+		goruntime.SetDump(func(b []byte, _ bool) int { return copy(b, "another format") })
 	}
 }
 
