@@ -188,6 +188,8 @@ type trigger struct {
 	matches int
 	// disarmed is set once the action has fired or was canceled. A canceled action never runs, even if it has fired.
 	disarmed, canceled bool
+	// sender is the connection whose request fired the action, or "" if another event did.
+	sender string
 }
 
 // fireTriggers counts e against each waiting conditional action (action.When) whose pattern it matches, and schedules
@@ -208,6 +210,9 @@ func (w *World) fireTriggers(e *trace.Event) {
 		x.matches++
 		if x.matches >= x.Times {
 			x.disarmed = true
+			if e.Kind == trace.OpInvoked || e.Kind == trace.OpArrived || e.Kind == trace.OpRetried {
+				x.sender = e.Client
+			}
 			w.queue.add(w.now, scheduledEvent{kind: doTrigger, number: uint64(i)})
 		}
 	}

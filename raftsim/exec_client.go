@@ -137,9 +137,9 @@ func (w *World) resumeAllClients() {
 	}
 }
 
-// execRequestFault drops or delays the request or response of a.Client's newest pending operation.
+// execRequestFault drops or delays the request or response of a pending operation of a.Client.
 func (w *World) execRequestFault(a action.RequestFault) (skipReason trace.Cause) {
-	i := w.clientWithNewestOp(a.Client)
+	i := w.clientToHit(a.Client)
 	if i < 0 {
 		return trace.CauseNotInFlight
 	}
@@ -158,13 +158,20 @@ func (w *World) execRequestFault(a action.RequestFault) (skipReason trace.Cause)
 	return trace.NoCause
 }
 
-// clientWithNewestOp returns the index of the client with the most recently started pending operation, or −1. If name
-// is not empty, only that client and its extra connections (name/2, name/3, …) are considered.
-func (w *World) clientWithNewestOp(name string) int {
+// clientToHit returns the index of the client whose pending operation a fault applies to, or −1. That is the operation
+// that has triggered the fault, or else the newest. If name is not empty, only that client and its extra connections
+// (name/2, name/3, …) are considered.
+func (w *World) clientToHit(name string) int {
 	found := -1
 	for i := range w.clients {
-		selected := name == "" || trace.IsConnectionOf(w.config.Clients[i].Name, name)
-		if op := w.clients[i].op; op >= 0 && selected && (found < 0 || op > w.clients[found].op) {
+		connection, op := w.config.Clients[i].Name, w.clients[i].op
+		if op < 0 || (name != "" && !trace.IsConnectionOf(connection, name)) {
+			continue
+		}
+		if connection == w.triggeringSender {
+			return i
+		}
+		if found < 0 || op > w.clients[found].op {
 			found = i
 		}
 	}

@@ -57,6 +57,8 @@ type World struct {
 	triggers []trigger
 	// firstArmed is an index in triggers before which all are disarmed.
 	firstArmed int
+	// triggeringSender is the sender of the trigger whose action is being executed, and otherwise "".
+	triggeringSender string
 	clients    []client
 	// clientIndexes maps the name of each client to its index in clients and config.Clients.
 	clientIndexes map[string]int
@@ -230,7 +232,9 @@ func (w *World) handleEvent(x scheduledEvent) {
 		w.runNextAction()
 	case doTrigger:
 		if t := &w.triggers[x.number]; !t.canceled {
+			w.triggeringSender = t.sender
 			w.runAction(t.Action)
+			w.triggeringSender = ""
 		}
 	case doStart:
 		w.startMember(w.host(x.member))

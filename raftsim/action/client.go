@@ -157,7 +157,7 @@ func (a PauseClient) validate(s Scope) error {
 func (a PauseClient) retarget(renamer) Action { return a }
 
 // RequestFault drops or delays a client's current request, or the response to it. Neither the client nor the member
-// is notified.
+// is notified. In a [When] that a request fires, it applies to that request, unless Client names another sender.
 type RequestFault struct {
 	// Fault says what happens to the request or response. Only Drop and Delay are valid.
 	Fault DeliveryFault

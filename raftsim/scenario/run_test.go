@@ -221,3 +221,24 @@ func TestAuditPrecedesExpectations(t *testing.T) {
 		}
 	}
 }
+
+// A conditional fault hits the request that matched, although a newer one is in flight.
+func TestFaultHitsTheMatchingRequest(t *testing.T) {
+	for _, other := range []string{"B", "A/2"} {
+		text := "castaway 1\nmembers 3\nclient A " + other + ` manual timeout 1s
+at 1s when op-arrived of put drop response
+at 2s client A put k v
+at 2s client ` + other + ` get k
+run 4s
+`
+		w, err := raftsim.New(mustRead(t, text).Config())
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		w.RunUntil(4 * unit.Second)
+		if put, get := w.Record().Op(0), w.Record().Op(1); put.Response != nil || get.Response == nil {
+			t.Errorf("beside %s, the put got %v, and the get %v", other, put.Response, get.Response)
+		}
+	}
+}
