@@ -445,6 +445,10 @@ var exploredSubjects = map[string]subject{
 		r, _ := cluster.Client().Put(t.Context(), "k", "v")
 		t.Log(r.Header.Revision)
 	}},
+	"reliable-lease": {want: []string{"warning: .*a lease from ReliableClient"}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
+		lease, _ := cluster.ReliableClient().Grant(t.Context(), 60)
+		_, _ = cluster.Client().Txn(t.Context()).Then(clientv3.OpPut("k", "", clientv3.WithLease(lease.ID))).Commit()
+	}},
 	"random-values": {
 		fails: true, want: []string{noVerdict, `The first difference:\n.*put k \d+.*\n.*put k \d+`},
 		test: func(t *testing.T, cluster *etcdtest.Cluster) {

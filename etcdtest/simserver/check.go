@@ -18,7 +18,7 @@ var (
 	// ErrUndecided means that the check could not be completed. That is not a pass.
 	ErrUndecided = errors.New("the check is undecided")
 	// ErrNoRequests means that no real client has sent a request or opened a watch. Those of faults don't count.
-	ErrNoRequests = errors.New("no client sent a request, other than a health check")
+	ErrNoRequests = errors.New("no client sent a request, apart from health checks and the reliable client")
 )
 
 // Checked says what Cluster.Check has examined. Raft's safety properties are checked as well, after every step.

@@ -68,6 +68,7 @@ const (
 	SilentWatch
 	Scheduler
 	MutexOrder
+	ReliableLease
 )
 
 var caveatTexts = []string{
@@ -77,6 +78,7 @@ var caveatTexts = []string{
 		"Use clientv3.WithRequireLeader, or accept it with Without(faults.IsolatedMember)",
 	"the program depends on the order of goroutines, a map or a select. Only its usual order was explored",
 	"goroutines compete for a mutex. Where no request decides which of them gets it, only one order was explored",
+	"the program writes a key with a lease from ReliableClient, which no fault expires. Grant it with Client instead",
 }
 
 // Warnings has a sentence for each caveat, and for each kind that b asks for in vain.

@@ -289,12 +289,27 @@ func (r *Run) execute(member *machine.Machine, x *client, request kv.Request) fi
 	if grant, ok := step.Response.(kv.LeaseGrantResponse); ok {
 		r.leases[grant.ID] = &lease{owner: x}
 	}
+	if !x.isReliable && r.usesReliableLease(request) && r.couldHave(outcome.ExpiredLease) {
+		r.trace.Caveats |= ReliableLease
+	}
 
 	_, isTxn := request.(kv.TxnRequest)
 	if store.Revision() > before || (step.Err == nil && !isTxn && !kv.ReadOnly(request)) {
 		r.noteChange(request)
 	}
 	return step
+}
+
+// usesReliableLease reports whether a request can attach a key to a lease that a reliable client has granted.
+func (r *Run) usesReliableLease(request kv.Request) bool {
+	switch request := request.(type) {
+	case kv.PutRequest:
+		l := r.leases[request.Lease]
+		return l != nil && l.owner.isReliable
+	case kv.TxnRequest:
+		return slices.ContainsFunc(slices.Concat(request.Success, request.Failure), r.usesReliableLease)
+	}
+	return false
 }
 
 // uncompactedMachine returns r.uncompacted, and creates it the first time.
