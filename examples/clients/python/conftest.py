@@ -1,5 +1,6 @@
 import json
 import os
+import urllib.parse
 import urllib.request
 
 import etcd3
@@ -16,12 +17,33 @@ def etcd():
         yield client
 
 
+@pytest.fixture
+def reliable():
+    """A client that faults don't affect, for setup and assertions."""
+    url = urllib.parse.urlparse(os.environ["CASTAWAY_RELIABLE_ENDPOINT"])
+    with etcd3.client(url.hostname, url.port) as client:
+        yield client
+
+
 def control(path, body=None):
     """Sends a request to the control API, and returns the body of the response."""
     headers = {"Authorization": "Bearer " + os.environ["CASTAWAY_TOKEN"]}
     request = urllib.request.Request(os.environ["CASTAWAY_URL"] + path, body, headers)
     with urllib.request.urlopen(request) as response:
         return response.read()
+
+
+def has_random_faults():
+    return json.loads(control("/status"))["random_faults"]
+
+
+@pytest.fixture(autouse=True)
+def resume_faults():
+    """Turns the random faults back on after a test that ended them. Otherwise, later tests would pass without any."""
+    had_random_faults = has_random_faults()
+    yield
+    if had_random_faults and not has_random_faults():
+        control("/command", b"start-faults")
 
 
 @pytest.fixture
@@ -31,9 +53,6 @@ def castaway():
     def send(command):
         control("/command", command.encode())
 
-    had_random_faults = json.loads(control("/status"))["random_faults"]
     send("end-faults")
     yield send
     send("end-faults")
-    if had_random_faults:
-        send("start-faults")  # for the tests that follow

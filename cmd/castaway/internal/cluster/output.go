@@ -114,7 +114,14 @@ func (s *suite) formatRepetition(r *result) string {
 	if len(r.Faults) > 0 {
 		printf(&text, "\n%v", failure)
 	}
-	if smallest := failure.Smallest; smallest.HasFaults && !s.verbose {
+
+	// Only the exit status tells failures apart, so a rerun may have failed for another reason.
+	smallest := failure.Smallest
+	if smallest != r && smallest.output != "" && !s.verbose {
+		const maxLines = 5
+		printf(&text, "\nThe output of that rerun ends with:\n%s\n", indent(lastLines(smallest.output, maxLines)))
+	}
+	if smallest.HasFaults && !s.verbose {
 		printf(&text, "\nWhat happened in the cluster (* is a fault, or its end):\n%v", smallest.Steps)
 	}
 	if s.random || len(r.Faults) > 0 {
