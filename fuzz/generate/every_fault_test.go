@@ -100,6 +100,9 @@ func TestEveryFault(t *testing.T) {
 		if parsed, err := scenario.ParseAction(a.String(), a.members); err != nil || parsed.String() != a.String() {
 			t.Errorf("a scenario can't express %q: add it to raftsim/scenario/action_*.go (read as %v, %v)", a, parsed, err)
 		}
+		if same := action.Retarget(a.Action, func(m action.Target) action.Target { return m }); same.String() != a.String() {
+			t.Errorf("action.%s: retarget turns %q into %q: it must keep the other fields", name, a, same)
+		}
 		if word := menuWord(a.Action); !regexp.MustCompile("[\"` ]" + word + "[\"` ]").Match(menus) {
 			t.Errorf("action.%s: no menu in web/src/lab/stage/menu-items.ts has %q", name, word)
 		}
