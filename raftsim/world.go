@@ -59,7 +59,7 @@ type World struct {
 	firstArmed int
 	// triggeringSender is the sender of the trigger whose action is being executed, and otherwise "".
 	triggeringSender string
-	clients    []client
+	clients          []client
 	// clientIndexes maps the name of each client to its index in clients and config.Clients.
 	clientIndexes map[string]int
 	record        record.Log
