@@ -146,13 +146,13 @@ test("a hang is reported with the calls in flight", async () => {
     { ...once, members: 1, timeout: 5000 },
   );
   expect(error.outcome).toBe("hung");
-  expect(error.message).toContain("after 5 s of virtual time");
+  expect(error.message).toContain("within 5 s of virtual time");
   expect(error.message).toContain("Calls in flight: Range from c1 to S1\nIt fails without any random fault.");
 });
 
 test("by default, a seed hangs after two hours", async () => {
   const { message } = await failure(() => new Promise(() => {}), { ...once, members: 1 });
-  expect(message).toContain("after 7200 s");
+  expect(message).toContain("within 7200 s");
 });
 
 test("by default, a busy seed hangs after 15 minutes", async () => {
@@ -161,7 +161,7 @@ test("by default, a busy seed hangs after 15 minutes", async () => {
     for (let i = 0; i < 101; i++) await Promise.all(Array.from({ length: 100 }, () => etcd.get("a")));
     await new Promise(() => {});
   };
-  expect((await failure(program, { ...once, members: 1 })).message).toContain("after 900 s");
+  expect((await failure(program, { ...once, members: 1 })).message).toContain("within 900 s");
 });
 
 test("a mistake in the first write is found", async () => {
