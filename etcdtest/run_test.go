@@ -483,6 +483,7 @@ var subjects = map[string]subject{
 		fails:   true, want: []string{"nothing was tested: .*no fault affected"},
 		test: func(t *testing.T, cluster *etcdtest.Cluster) {
 			client := cluster.Client()
+			client.ActiveConnection().Connect() // since 3.7, clientv3 waits for the first request
 			time.Sleep(time.Minute)
 			_ = put(t, client)
 		},
