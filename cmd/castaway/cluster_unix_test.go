@@ -103,7 +103,9 @@ func TestClientExamples(t *testing.T) {
 		t.Parallel()
 		for _, python := range []string{"python3", "/usr/bin/python3"} { // Debian's modules are only for its own Python
 			if exec.CommandContext(t.Context(), python, "-c", "import etcd3, pytest").Run() == nil {
-				run(t, "python", python+" -B -m pytest -p no:cacheprovider test_lost_response.py", "1 passed, 1 xfailed")
+				pytest := python + " -B -m pytest -p no:cacheprovider "
+				run(t, "python", pytest+"test_lost_response.py", "1 passed, 1 xfailed")
+				run(t, "python", pytest+"-p conftest ../../../cmd/castaway/testdata/test_conftest.py", "3 passed")
 				return
 			}
 		}

@@ -21,6 +21,8 @@ type Result struct {
 	seedtest.Outcome
 	// HasFaults is set if a fault has happened, random or chosen. Actions that end faults, such as heal, don't count.
 	HasFaults bool
+	// HasRandomFaults is set if one of them was random.
+	HasRandomFaults bool
 	// IsCrossChecked is set if porcupine has confirmed that the history is linearizable.
 	IsCrossChecked bool
 	Summary        simserver.Summary

@@ -172,7 +172,8 @@ func (s *Session) Result() Result {
 		Outcome: seedtest.Outcome{Seed: s.config.Seed, Verdict: seedtest.Passed, Faults: s.Faults()},
 		Summary: s.Summary(), Storms: s.Storms(),
 	}
-	r.HasFaults = len(r.Faults) > int(s.idleFaults.Load())
+	r.HasRandomFaults = len(r.Faults) > int(s.idleFaults.Load())
+	r.HasFaults = r.HasRandomFaults
 
 	s.Observe(func(w *raftsim.World) { s.chosen.describe(w, &r) })
 	r.EndedBeforeFaults = s.NeedsFaults.Load() && !r.HasFaults

@@ -93,9 +93,9 @@ func (s *session) check(failure string) *result {
 		r.report(own.Verdict, own.Reason)
 	}
 
-	if s.cluster.NeedsFaults.Load() && r.HasFaults && len(r.Faults) == 0 {
+	if s.cluster.NeedsFaults.Load() && r.HasFaults && !r.HasRandomFaults {
 		r.Warning = cmp.Or(r.Warning, "no random fault happened, only those that the test chose. "+
-			"Random faults are off between end-faults and start-faults")
+			"The test was too short, or has turned them off with end-faults")
 	}
 	if !r.hasClients() {
 		r.report(seedtest.Untested, simserver.ErrNoRequests.Error())

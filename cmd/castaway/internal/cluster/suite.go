@@ -248,6 +248,7 @@ func (s *suite) runProgram(ctx context.Context, session *session, label string) 
 	failure, err := s.program(limited, session, out)
 	elapsed := time.Since(started)
 	timedOut := errors.Is(err, context.DeadlineExceeded)
+	wasInjecting := session.cluster.IsInjecting()
 	session.end()
 	if ctx.Err() != nil || (err != nil && !timedOut) {
 		return nil, "", err
@@ -255,6 +256,9 @@ func (s *suite) runProgram(ctx context.Context, session *session, label string) 
 
 	if timedOut {
 		failure = fmt.Sprint("the test command timed out after ", s.timeout)
+		if wasInjecting {
+			failure += ", while random faults were still on: it may only need a longer --timeout"
+		}
 	} else if failure != "" {
 		failure = "the test command ended with " + failure
 	}

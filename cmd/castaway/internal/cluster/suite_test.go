@@ -119,7 +119,12 @@ func TestSuite(t *testing.T) {
 		},
 		{
 			"hangs", "--seeds 1 --timeout 20s --shrink-for 0", putThen(100, pass), cli.StatusFailed,
-			`the test command timed out after 20s`,
+			`the test command timed out after 20s[^,]`,
+			[3]int{1, 0, 0},
+		},
+		{
+			"slow under faults", "--seeds 1 --timeout 20s --faults-for 1m --shrink-for 0", putThen(100, pass),
+			cli.StatusFailed, `timed out after 20s, while random faults were still on`,
 			[3]int{1, 0, 0},
 		},
 		{"no request", "--seeds 2", putThen(0, pass), cli.StatusUndecided, `nothing was tested: .*no client`, [3]int{0, 2, 0}},

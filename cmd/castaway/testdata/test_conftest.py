@@ -1,0 +1,17 @@
+"""Tests that examples/clients/python/conftest.py resumes the random faults. The order of the tests matters."""
+
+from conftest import control, has_random_faults
+
+
+def test_start(etcd):
+    etcd.put("k", "v")  # a run without a request does not pass
+    control("/command", b"start-faults")
+
+
+def test_with_chosen_fault(castaway):
+    castaway("isolate S3")
+    assert not has_random_faults()
+
+
+def test_afterwards():
+    assert has_random_faults()
