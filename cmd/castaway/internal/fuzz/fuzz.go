@@ -118,7 +118,11 @@ func profileNames() (names []string) {
 // runFuzz implements castaway fuzz: it runs one campaign shard per --jobs in parallel, and prints a summary.
 func runFuzz(cmd *cobra.Command, flags *fuzzFlags) error {
 	cli.CollectRarely()
-	plan, err := flags.planFlags.FromFlags("--", "first-seed").OrEnvironment(os.Getenv).Parse(0, 0)
+	seedFlag := "first-seed"
+	if cmd.Flags().Changed("seed") {
+		seedFlag = "seed"
+	}
+	plan, err := flags.planFlags.FromFlags("--", seedFlag).OrEnvironment(os.Getenv).Parse(0, 0)
 	if err != nil {
 		return err
 	}
