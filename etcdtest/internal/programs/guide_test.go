@@ -114,8 +114,10 @@ func runGoTest(t *testing.T, flags string, edited map[string]string) string {
 	command := `go test -vet=off -overlay "$0" ` + flags
 	shell := exec.CommandContext(t.Context(), "sh", "-c", command, writeTemp(t, string(overlay)))
 	shell.Dir = filepath.Join("testdata", testDirs[strings.Fields(flags)[1]])
-	shell.Env = append(os.Environ(), "CASTAWAY_SEEDS=10") // instead of the 100 that a reader gets
-	out, _ := shell.CombinedOutput()                      // the output says whether it has failed
+	if !depth.Complete() {
+		shell.Env = append(os.Environ(), "CASTAWAY_SEEDS=10") // instead of the 100 that a reader gets
+	}
+	out, _ := shell.CombinedOutput() // the output says whether it has failed
 	return lastLines.ReplaceAllString(progressLine.ReplaceAllString(string(out), ""), "")
 }
 
