@@ -23,6 +23,7 @@ jobs:
             args: --for 1h --out bin/campaign
           - part: vulncheck
           - part: newest
+            args: -timeout 1h # so that a hang prints its stacks before the job is killed
     steps:
       - uses: actions/checkout@v5
         with:
