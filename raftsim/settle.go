@@ -170,8 +170,8 @@ func (w *World) HasFinishedSettling() bool {
 }
 
 // SettleResult returns the result of the latest recovery check that [action.Settle] started, as the event that ended
-// the check (see [trace.Kind.EndsSettle]). The event is nil if the check is still running or found a violation.
-// hasStarted is false if no check has started.
+// the check: [trace.Settled], [trace.QuorumLost] or [trace.LivenessUnchecked]. The event is nil if the check is still
+// running or found a violation. hasStarted is false if no check has started.
 //
 // Use SettleResult instead of searching the trace. A new fault restarts the check, so an earlier event may be out of
 // date.

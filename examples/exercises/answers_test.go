@@ -196,7 +196,7 @@ func verdicts(t *testing.T, name string, i int, flags ...string) (inBrowser, inG
 }
 
 // Explore and the exercises' own search agree on every answer, and at least three of each exercise are wrong.
-// Without COMPLETE, it tries only one wrong answer to each exercise. TestSameCounts tries a correct one.
+// Without COMPLETE, it tries only one wrong answer to each exercise. TestSameCounts tries a correct one to aba.
 func TestSameVerdicts(t *testing.T) {
 	depth.SkipIfShort(t, "it explores thirty programs")
 	const wrongAnswerIndex = 3

@@ -180,9 +180,6 @@ const (
 	LivenessUnchecked
 )
 
-// EndsSettle reports whether k ends the check of an action.Settle without a violation.
-func (k Kind) EndsSettle() bool { return k == Settled || k == QuorumLost || k == LivenessUnchecked }
-
 // numKinds is the number of event kinds.
 const numKinds = int(LivenessUnchecked) + 1
 

@@ -140,7 +140,7 @@ function writeSubmissions(out) {
 }
 
 /** Runs a picture's command, and returns the HTML of its report. Most commands fail, as they do in the guides. */
-export function generateReport({ prepare, command }) {
+function generateReport({ prepare, command }) {
   const out = mkdtempSync(join(tmpdir(), "castaway-"));
   try {
     prepare?.(out);

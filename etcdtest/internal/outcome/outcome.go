@@ -37,7 +37,7 @@ type Class int
 const (
 	// Fault happens by itself, and counts as a fault.
 	Fault Class = iota
-	// Delay happens by itself, and counts as the stall of a schedule.
+	// Delay happens by itself, and counts as the one delay that a schedule may have.
 	Delay
 	// Ambiguous is an error for a request that is lost or late, or whose response is lost.
 	Ambiguous

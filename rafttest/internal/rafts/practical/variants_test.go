@@ -16,7 +16,7 @@ import (
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
 
-// variant is a set of departures from Figure 2, all of which are safe.
+// variant is a set of deviations from Figure 2, all of which are safe.
 type variant uint
 
 const (
