@@ -1,6 +1,6 @@
 """Tests that examples/clients/python/conftest.py resumes the random faults. The order of the tests matters."""
 
-from conftest import control, has_random_faults
+from conftest import castaway, control, etcd, has_random_faults, resume_faults
 
 
 def test_start(etcd):
