@@ -674,8 +674,12 @@ func TestVerdicts(t *testing.T) {
 	rebuild := sync.OnceFunc(func() { _ = gotest.Reexec("TestSubject/mutex", 20*time.Minute, "-subjects").Run() })
 
 	for _, name := range slices.Sorted(maps.Keys(subjects)) {
+		s := subjects[name]
+		if s.rebuilds && !depth.Complete() {
+			continue // it compiles gRPC again; package gotest tests the same rebuild on a small program
+		}
+
 		t.Run(name, func(t *testing.T) {
-			s := subjects[name]
 			if s.readsStacks || s.rebuilds {
 				goruntime.SkipIfUnknown(t)
 			}
@@ -683,9 +687,7 @@ func TestVerdicts(t *testing.T) {
 				depth.SkipIfShort(t, "it takes seconds to detect")
 			}
 			flags := append([]string{"-subjects", "-test.v"}, s.flags...)
-			if s.rebuilds {
-				depth.SkipIfShort(t, "it compiles gRPC again")
-			} else {
+			if !s.rebuilds {
 				flags = append(flags, "-castaway.rebuild=false")
 			}
 

@@ -188,6 +188,7 @@ func (u *usedDirectory) findEvidence(damaged image, step int) string {
 // Whatever happens to the files of a directory, the node serves all that it has acknowledged, or refuses to start.
 // Verify agrees, and a repair helps. The exception is a directory that is empty, or as it may have been earlier.
 func TestAnyLossOfFiles(t *testing.T) {
+	depth.FewerChecks(t)
 	useTmpfs(t)
 	base := t.TempDir()
 	outcomes := map[string]int{}

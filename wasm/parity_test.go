@@ -16,6 +16,7 @@ import (
 	"testing"
 
 	"github.com/castaway-kv/castaway/examples"
+	"github.com/castaway-kv/castaway/internal/depth"
 	"github.com/castaway-kv/castaway/internal/goruntime"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
@@ -118,7 +119,8 @@ var thoroughExamples = []string{"calm", "cas-counter", "split-minority"}
 func TestSameHashEverywhere(t *testing.T) {
 	engines := map[string]engine{runtime.GOARCH: nativeEngine{session.New()}, "wasm": startNode(t)}
 	for name, text := range examples.All() {
-		if testing.Short() && name != "split-minority" {
+		isThorough := slices.Contains(thoroughExamples, name)
+		if (testing.Short() && name != "split-minority") || (!isThorough && !depth.Complete()) {
 			continue
 		}
 		t.Run(name, func(t *testing.T) {
@@ -136,7 +138,7 @@ func TestSameHashEverywhere(t *testing.T) {
 			for arch, e := range engines {
 				for mode, play := range playbackModes {
 					times := 2
-					if !slices.Contains(thoroughExamples, name) {
+					if !isThorough {
 						times = 1
 						if mode != atOnce {
 							continue

@@ -80,7 +80,8 @@ test-platforms: bin/tools/testreport ## Equal hashes on 32 bits, arm64 and wasm,
 	$(Q)tools/scripts/for-wasm go build -tags grpcnotrace ./server/...
 	$(Q)unset GOROOT COMPLETE; for version in $$(grep -vF "$(GO_RELEASE)." $(GO_VERSIONS)); do \
 		export GOTOOLCHAIN=$$version GODEBUG=tracebacklabels=1; \
-		go version && $(GO_TEST) -short $(DEPENDS_ON_RUNTIME) && $(GO_TEST) ./etcdtest || exit; \
+		go version && $(GO_TEST) -short $(DEPENDS_ON_RUNTIME) && $(GO_TEST) ./etcdtest -skip '^TestVerdicts$$' && \
+			COMPLETE=1 $(GO_TEST) ./etcdtest -run '^TestVerdicts$$' || exit; \
 	done
 
 # Hashes, slim, stack traces, virtual time and net/http. The GODEBUG above is that of a module that declares go 1.27.
