@@ -110,9 +110,9 @@ func putToCluster(t *testing.T, clients, requests int) {
 }
 
 // echoServer responds to puts immediately.
-type echoServer struct{ *pb.UnimplementedKVServer }
+type echoServer struct{ pb.UnimplementedKVServer }
 
-func (echoServer) Put(context.Context, *pb.PutRequest) (*pb.PutResponse, error) {
+func (*echoServer) Put(context.Context, *pb.PutRequest) (*pb.PutResponse, error) {
 	return &pb.PutResponse{}, nil
 }
 
@@ -120,7 +120,7 @@ func putToEchoServer(t *testing.T, clients, requests int) {
 	synctest.Test(t, func(t *testing.T) {
 		listener := bufconn.Listen(1 << 16)
 		server := grpc.NewServer(grpc.WaitForHandlers(true))
-		pb.RegisterKVServer(server, echoServer{})
+		pb.RegisterKVServer(server, &echoServer{})
 		var serving, all sync.WaitGroup
 		serving.Go(func() { _ = server.Serve(listener) })
 		for range clients {

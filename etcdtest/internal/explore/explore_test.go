@@ -69,7 +69,7 @@ func (a *actor) do(ctx context.Context, op operation) (result any, err error) {
 		ctx, cancel := context.WithTimeout(ctx, 1700*time.Millisecond)
 		defer cancel()
 		r := <-a.Watch(ctx, op.Key, clientv3.WithRev(a.revision))
-		return fmt.Sprint(r.Header.Revision, r.CompactRevision, len(r.Events)), nil
+		return fmt.Sprint(r.Header.GetRevision(), r.CompactRevision, len(r.Events)), nil
 	}
 	time.Sleep(1300 * time.Millisecond)
 	return "slept", nil
