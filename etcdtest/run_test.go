@@ -674,12 +674,11 @@ func TestVerdicts(t *testing.T) {
 	rebuild := sync.OnceFunc(func() { _ = gotest.Reexec("TestSubject/mutex", 20*time.Minute, "-subjects").Run() })
 
 	for _, name := range slices.Sorted(maps.Keys(subjects)) {
-		s := subjects[name]
-		if s.rebuilds && !depth.Complete() {
-			continue // it compiles gRPC again; package gotest tests the same rebuild on a small program
-		}
-
 		t.Run(name, func(t *testing.T) {
+			s := subjects[name]
+			if s.rebuilds && !depth.Complete() { // package gotest tests the same rebuild on a small program
+				t.Skip("only with COMPLETE=1: it compiles gRPC again")
+			}
 			if s.readsStacks || s.rebuilds {
 				goruntime.SkipIfUnknown(t)
 			}

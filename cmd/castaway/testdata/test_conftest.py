@@ -1,10 +1,11 @@
 """Tests that examples/clients/python/conftest.py resumes the random faults. The order of the tests matters."""
 
 from conftest import castaway, control, etcd, has_random_faults, resume_faults
+from seats import book
 
 
 def test_start(etcd):
-    etcd.put("k", "v")  # a run without a request does not pass
+    book(etcd, "12A", "alice")  # a run without a request does not pass
     control("/command", b"start-faults")
 
 
