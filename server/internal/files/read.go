@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -96,11 +97,21 @@ func readInto(buffer *bytes.Buffer, path string) error {
 	}
 	defer f.Close() //nolint:errcheck // read-only
 
-	buffer.Reset()
-	if info, err := f.Stat(); err == nil {
-		buffer.Grow(int(min(info.Size(), 1<<30)) + bytes.MinRead)
+	info, err := f.Stat()
+	if err != nil {
+		return err
 	}
-	_, err = buffer.ReadFrom(f)
+	readSize := min(info.Size(), 1<<30) + bytes.MinRead
+	buffer.Reset()
+	buffer.Grow(int(readSize))
+
+	// The buffer may be far larger than the file. In WebAssembly, a read allocates and copies all that it asks for.
+	for err == nil {
+		_, err = io.CopyN(buffer, f, readSize)
+	}
+	if errors.Is(err, io.EOF) {
+		return nil
+	}
 	return err
 }
 

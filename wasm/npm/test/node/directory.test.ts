@@ -1,9 +1,9 @@
 // What a store leaves in its directory, as the next opener and the castaway command see it.
 import { once } from "node:events";
-import { mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import fs, { mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { createInterface } from "node:readline";
-import { afterAll, expect, test } from "vitest";
+import { afterAll, expect, onTestFinished, test, vi } from "vitest";
 import { LockedError, open } from "../../src/node/index.ts";
 import { checkAnyLoss, checkForeignLog, type Subject } from "../damage.ts";
 import { testArchive } from "../install.ts";
@@ -40,6 +40,23 @@ test("castaway restore reads an exported snapshot, but not a damaged one", async
   expect(project.evaluate(`console.log((await (await open("restored")).get("from")).value)`)).toBe(
     "export\n",
   );
+});
+
+// Go allocates and copies the whole buffer of a read, however little the file holds.
+test("opening reads small files with small buffers, also after a large one", async () => {
+  const dir = project.path("uneven");
+  for (const size of [1_000_000, 1, 1, 1]) {
+    const db = await open(dir);
+    await db.put("key", "v".repeat(size));
+    await db.close();
+  }
+
+  const read = vi.spyOn(fs, "readSync");
+  onTestFinished(() => read.mockRestore());
+  await (await open(dir)).close();
+  const bytes = read.mock.calls.reduce((sum, [, buffer]) => sum + buffer.byteLength, 0);
+  expect(bytes).toBeGreaterThan(1_000_000);
+  expect(bytes).toBeLessThan(1_500_000);
 });
 
 test("after any loss or exchange of files, a store is complete or refused", async () => {
