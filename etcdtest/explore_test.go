@@ -28,7 +28,6 @@ import (
 	"github.com/castaway-kv/castaway/etcdtest"
 	"github.com/castaway-kv/castaway/etcdtest/faults"
 	"github.com/castaway-kv/castaway/etcdtest/internal/programs"
-	"github.com/castaway-kv/castaway/internal/seedtest/gotest"
 )
 
 type test = func(*testing.T, *etcdtest.Cluster)
@@ -216,7 +215,8 @@ var exploredSubjects = map[string]subject{
 	"budget": {test: addTwice(programs.Add, false), flags: []string{"-castaway.for=1ns"}, want: []string{"warning: 1 schedule "}},
 	"retried-unlock": {
 		test: lockTwice(true), options: []etcdtest.Option{etcdtest.Without(faults.LeaseOutage)}, fails: true, slow: true,
-		want: []string{"two clients hold", `\*.*del lock/\w+ → .*the request is delayed`, `\*.*arrives late: del`},
+		flags: []string{"-castaway.max-schedules=1500"}, // it fails shortly before that
+		want:  []string{"two clients hold", `\*.*del lock/\w+ → .*the request is delayed`, `\*.*arrives late: del`},
 	},
 	"guarded-unlock": {
 		test: lockTwice(false), options: []etcdtest.Option{etcdtest.Without(faults.LeaseOutage, faults.SlowResponse, faults.Crash, faults.Partition, faults.Transfer), etcdtest.MaxDelay(0), etcdtest.MaxSchedules(2500)},
@@ -580,7 +580,7 @@ func init() {
 // The command in a report repeats the same steps, and its page has each of them.
 func TestReplay(t *testing.T) {
 	run := func(flags ...string) (steps, rest string) {
-		child := gotest.Reexec("TestSubject/explore-stale-holder", 10*time.Minute, append(flags, "-subjects")...)
+		child := subjectCommand("explore-stale-holder", flags...)
 		child.Env = append(child.Env, "TMPDIR="+t.TempDir())
 		out, _ := child.CombinedOutput()
 		_, steps, _ = strings.Cut(string(out), "What happened")

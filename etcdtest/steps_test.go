@@ -17,7 +17,6 @@ import (
 
 	"github.com/castaway-kv/castaway/etcdtest"
 	"github.com/castaway-kv/castaway/etcdtest/faults"
-	"github.com/castaway-kv/castaway/internal/seedtest/gotest"
 	"github.com/castaway-kv/castaway/raftsim/link"
 )
 
@@ -173,7 +172,7 @@ func init() {
 
 // Even after an exit, there is a page with the failure, the steps of the text, and a link to the run.
 func TestPage(t *testing.T) {
-	child := gotest.Reexec("TestSubject/steps-late-exit", 10*time.Minute, "-subjects")
+	child := subjectCommand("steps-late-exit")
 	child.Env = append(child.Env, "TMPDIR="+t.TempDir())
 	out, _ := child.CombinedOutput()
 	_, rest, _ := strings.Cut(string(out), "To see it: ")

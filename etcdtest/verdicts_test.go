@@ -21,7 +21,7 @@ import (
 	"github.com/castaway-kv/castaway/internal/seedtest/gotest"
 )
 
-var runSubjects = flag.Bool("subjects", false, "run TestSubject, whose subtests fail on purpose")
+var subjectFlag = flag.String("subject", "", "the `name` of the subject that TestSubject runs; many fail on purpose")
 
 // subject is a test that uses Run or Explore, with the verdict that it must get.
 type subject struct {
@@ -44,36 +44,47 @@ type subject struct {
 	unwanted string
 }
 
+// TestSubject starts only one subtest. Every seed has a process of its own, which would otherwise match the name of
+// each subject against -run.
 func TestSubject(t *testing.T) {
-	if !*runSubjects {
+	if *subjectFlag == "" {
 		t.Skip("TestVerdicts runs it in a child process")
 	}
-	for name, s := range subjects {
-		t.Run(name, func(t *testing.T) {
-			run := etcdtest.Run
-			if s.explores {
-				run = etcdtest.Explore
-			}
-			if s.before != nil {
-				s.before(t)
-			}
-			run(t, s.test, append([]etcdtest.Option{etcdtest.Seeds(3)}, s.options...)...)
-			if s.after != nil {
-				s.after(t)
-			}
-		})
+	s, ok := subjects[*subjectFlag]
+	if !ok {
+		t.Fatalf("there is no subject %q", *subjectFlag)
 	}
+
+	t.Run(*subjectFlag, func(t *testing.T) {
+		run := etcdtest.Run
+		if s.explores {
+			run = etcdtest.Explore
+		}
+		if s.before != nil {
+			s.before(t)
+		}
+		run(t, s.test, append([]etcdtest.Option{etcdtest.Seeds(3)}, s.options...)...)
+		if s.after != nil {
+			s.after(t)
+		}
+	})
+}
+
+// subjectCommand returns the command that runs the named subject in a child process.
+func subjectCommand(name string, flags ...string) *exec.Cmd {
+	return gotest.Reexec("TestSubject/"+name, 20*time.Minute, append([]string{"-subject=" + name}, flags...)...)
 }
 
 // Correct programs pass however unusual they are, and each kind of failure is reported as what it is.
 func TestVerdicts(t *testing.T) {
 	// The subjects share the result, but would each start a build of their own. If it fails, so do they.
-	rebuild := sync.OnceFunc(func() { _ = gotest.Reexec("TestSubject/mutex", 20*time.Minute, "-subjects").Run() })
+	rebuild := sync.OnceFunc(func() { _ = subjectCommand("mutex").Run() })
 
 	for _, name := range slices.Sorted(maps.Keys(subjects)) {
 		t.Run(name, func(t *testing.T) {
 			s := subjects[name]
 			if s.rebuilds && !depth.Complete() { // package gotest tests the same rebuild on a small program
+				depth.SkipIfShort(t, "it compiles gRPC again")
 				t.Skip("only with COMPLETE=1: it compiles gRPC again")
 			}
 			if s.readsStacks || s.rebuilds {
@@ -82,7 +93,7 @@ func TestVerdicts(t *testing.T) {
 			if s.slow {
 				depth.SkipIfShort(t, "it takes seconds to detect")
 			}
-			flags := append([]string{"-subjects", "-test.v"}, s.flags...)
+			flags := append([]string{"-test.v"}, s.flags...)
 			if !s.rebuilds {
 				flags = append(flags, "-castaway.rebuild=false")
 			}
@@ -91,7 +102,7 @@ func TestVerdicts(t *testing.T) {
 			if s.rebuilds {
 				rebuild()
 			}
-			child := gotest.Reexec("TestSubject/"+name, 20*time.Minute, flags...)
+			child := subjectCommand(name, flags...)
 			child.Env = append(child.Env, "TMPDIR="+t.TempDir())
 			out, err := child.CombinedOutput()
 			if (err != nil) != s.fails {
@@ -122,7 +133,7 @@ func TestWithoutGoCommand(t *testing.T) {
 	}
 
 	for name, needsRebuild := range map[string]bool{"mutex": true, "leaks": false} {
-		child := gotest.Reexec("TestSubject/"+name, 10*time.Minute, "-subjects")
+		child := subjectCommand(name)
 		child.Path, child.Env = program, append(child.Env, "PATH=")
 		out, err := child.CombinedOutput()
 		if err != nil || regexp.MustCompile(`warning: .*rebuild.*not found`).Match(out) != needsRebuild {
@@ -143,7 +154,7 @@ func TestWarningIsVisible(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	test := os.Args[0] + " -subjects -test.run=TestSubject/one-seed-has-faults"
+	test := os.Args[0] + " -test.run=TestSubject -subject=one-seed-has-faults"
 	for _, command := range [][]string{{"/bin/sh", "-c", test}, {fakeGo, "-c", "(exec " + test + " >/dev/null 2>&1); true"}} {
 		out, err := (&exec.Cmd{Path: command[0], Args: []string{"sh", command[1], command[2]}}).CombinedOutput()
 		if err != nil || strings.Count(string(out), "warning: Not tested: 2 seeds") != 1 {
@@ -166,7 +177,7 @@ func TestVerdictsWithUnreadableDumps(t *testing.T) {
 	for _, name := range []string{"mutex", "outside-channel", "fails-in-real-time", "hangs"} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			child := gotest.Reexec("TestSubject/"+name, 10*time.Minute, "-subjects", "-test.v", "-castaway.seeds=1")
+			child := subjectCommand(name, "-test.v", "-castaway.seeds=1")
 			child.Env = append(child.Env, "TMPDIR="+t.TempDir(), unreadableEnv+"=1")
 			out, err := child.CombinedOutput()
 			if (err != nil) != subjects[name].fails || !strings.Contains(string(out), "can't read the stack traces") {
