@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"os"
 	"regexp"
+	"runtime/debug"
 	"strconv"
 	"strings"
 	"sync"
@@ -64,6 +65,7 @@ func TestScale(t *testing.T) {
 		return
 	}
 
+	defer debug.SetGCPercent(debug.SetGCPercent(100)) // Go's default, which package depth has changed
 	runScaleCase(t, *scale)
 	checkPeakMemory(t, scaleCases[*scale].maxMB)
 }

@@ -1,15 +1,29 @@
 // Package depth chooses how much work Castaway's own tests do:
 //
 //	go test -short        few cases, without the slow tests; make test
-//	go test               every test, with few cases
+//	go test               nearly every test, with few cases
 //	COMPLETE=1 go test    every test, with many cases; CI
+//
+// Importing it also makes garbage collections rarer, except in benchmarks.
 package depth
 
 import (
 	"flag"
 	"os"
+	"runtime/debug"
+	"slices"
+	"strings"
 	"testing"
 )
+
+// A simulation allocates much and keeps little, so this saves up to a quarter of a test's CPU time. make test gets
+// the same effect from GOGC, but plain go test does not.
+func init() {
+	isBenchmark := slices.ContainsFunc(os.Args, func(arg string) bool { return strings.HasPrefix(arg, "-test.bench") })
+	if os.Getenv("GOGC") == "" && !isBenchmark {
+		debug.SetGCPercent(400)
+	}
+}
 
 // Complete reports whether the variable COMPLETE is set. Call it in a test: go test's cache does not notice the
 // variables that are read during initialization.
