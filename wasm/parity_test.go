@@ -112,18 +112,23 @@ func startNode(t *testing.T) nodeEngine {
 	return nodeEngine{in, frames}
 }
 
-// thoroughExamples are played twice in every playback mode. All others are played once, with a single seek.
+// thoroughExamples are played twice in every playback mode. With COMPLETE, all others are played once, with a single
+// seek.
 var thoroughExamples = []string{"calm", "cas-counter", "split-minority"}
 
 // A scenario has the same hash in scenario.Run, in a native session and in wasm, whatever path the playhead takes.
 func TestSameHashEverywhere(t *testing.T) {
 	engines := map[string]engine{runtime.GOARCH: nativeEngine{session.New()}, "wasm": startNode(t)}
 	for name, text := range examples.All() {
-		isThorough := slices.Contains(thoroughExamples, name)
-		if (testing.Short() && name != "split-minority") || (!isThorough && !depth.Complete()) {
-			continue
-		}
 		t.Run(name, func(t *testing.T) {
+			if name != "split-minority" {
+				depth.SkipIfShort(t, "one example is enough")
+			}
+			isThorough := slices.Contains(thoroughExamples, name)
+			if !isThorough && !depth.Complete() {
+				t.Skip("only with COMPLETE=1")
+			}
+
 			parsed, err := scenario.Parse(text)
 			if err != nil {
 				t.Fatal(err)
