@@ -70,8 +70,8 @@ var layerImports = map[string][]string{
 	// Clones that share memory may be used in different goroutines. A counter decides only
 	// what is copied.
 	"internal": {"sync/atomic"},
-	// Porcupine searches in its own goroutine, which must yield in wasm. refusedNames
-	// excludes the rest of package runtime.
+	// Porcupine searches in its own goroutine, which must yield in wasm. source.ident
+	// allows only runtime.Gosched.
 	"linearize": {"github.com/anishathalye/porcupine", "runtime"},
 }
 

@@ -96,7 +96,7 @@ Exit status:
 		"split the search among n machines, and run part `i/n`, where 0/4 is the first of four")
 	f.StringVar(&flags.planFlags.First, "first-seed", "",
 		"generate all runs from this `seed`: a number, or \"random\" for new runs each time (default 0)")
-	f.StringVar(&flags.planFlags.First, "seed", "", "the same as --first-seed, because a search has only one `seed`")
+	f.StringVar(&flags.planFlags.First, "seed", "", "generate all runs from this `seed`, the same as --first-seed")
 	f.IntVar(&flags.maxShrinkRuns, "shrink-runs", 20_000, "shrink each failure for at most this `number` of runs")
 	f.IntVar(&flags.crossCheck, "cross-check", campaign.DefaultCrossCheckEvery,
 		"also check every `n`-th run with porcupine, an independent checker; 0 turns that off")

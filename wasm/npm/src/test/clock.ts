@@ -15,7 +15,7 @@ export interface Clock {
 // Fake timers replace these in the module node:timers too.
 // Inferred types would put a default import into the declarations, which needs esModuleInterop.
 export const realSetImmediate: typeof setImmediate = unfaked(timers, "setImmediate");
-export const realSetTimeout: typeof setTimeout = unfaked(timers, "setTimeout");
+const realSetTimeout: typeof setTimeout = unfaked(timers, "setTimeout");
 
 /** Real time, also while a seed has replaced the globals. */
 export const realClock: Clock = {
