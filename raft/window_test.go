@@ -56,3 +56,25 @@ func TestMessagesGrowOnDistantLink(t *testing.T) {
 		t.Errorf("messages have only %d bytes", size)
 	}
 }
+
+// Reads wait behind the data in flight, so the window must neither fill a slow link for long nor starve a fast one.
+func TestWindowFitsLink(t *testing.T) {
+	for _, test := range []struct {
+		name                                    string
+		electionTimeout, roundTrip, timePerByte time.Duration
+		want                                    int64
+	}{
+		{"a fast link", time.Second, 0, time.Microsecond, 1_000_000},
+		{"a distant link", time.Second, 100 * time.Millisecond, time.Microsecond, 1_200_000},
+		{"a short election timeout", 300 * time.Millisecond, 0, time.Microsecond, 300_000},
+		{"a long election timeout", time.Minute, 0, time.Microsecond, 1_000_000},
+		{"a slow link", time.Second, 0, time.Millisecond, minWindowBytes},
+	} {
+		c := DefaultConfig(1)
+		c.MinElectionTimeout = test.electionTimeout
+		w := window{roundTrip: test.roundTrip, timePerByte: test.timePerByte}
+		if got := w.maxBytes(&c); got != test.want {
+			t.Errorf("with %s, the window has %d bytes, want %d", test.name, got, test.want)
+		}
+	}
+}

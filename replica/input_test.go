@@ -6,6 +6,7 @@ import (
 	"io"
 	"reflect"
 	"testing"
+	"testing/iotest"
 	"time"
 
 	"github.com/castaway-kv/castaway/kv"
@@ -234,6 +235,15 @@ func TestSnapshotMustMatchItsName(t *testing.T) {
 			replica.IsSnapshotIntact(&changed, file.Bytes()) != intact {
 			t.Errorf("with the differences %+v: %v, %v", x, err, report.SnapshotErr)
 		}
+	}
+}
+
+// A snapshot that can't be read may well be intact, so the error must not say that it is damaged.
+func TestUnreadableSnapshot(t *testing.T) {
+	cause := errors.New("input/output error")
+	_, err := replica.LoadSnapshot(replica.DefaultConfig(1, 1).Machine, raft.Snapshot{Size: 1}, iotest.ErrReader(cause))
+	if !errors.Is(err, cause) {
+		t.Errorf("got %v, want %v", err, cause)
 	}
 }
 

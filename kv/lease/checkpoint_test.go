@@ -2,6 +2,7 @@ package lease
 
 import (
 	"testing"
+	"time"
 
 	"github.com/castaway-kv/castaway/kv"
 )
@@ -33,5 +34,27 @@ func TestCheckpoint(t *testing.T) {
 			t.Fatalf("%s: %v (changed: %t), want %v", step.name, got, changed, step.want)
 		}
 		before = got
+	}
+}
+
+func TestResume(t *testing.T) {
+	const now, wall = time.Hour, kv.WallTime(100 * time.Second)
+	for _, test := range []struct {
+		name      string
+		renewedAt kv.WallTime
+		left      time.Duration
+	}{
+		{"in the past", wall - kv.WallTime(3*time.Second), 7 * time.Second},
+		{"missing", 0, 10 * time.Second},
+		{"in the future", wall + 1, 10 * time.Second},
+	} {
+		l := newLessor()
+		mustGrant(t, l, 0, 1, 10)
+		l.Checkpoint(kv.LeaseCheckpointRequest{ID: 1, Time: test.renewedAt})
+		l.Promote(now, time.Second)
+		l.Resume(now, wall)
+		if deadline, _ := l.Deadline(1); deadline-now != test.left {
+			t.Errorf("a lease whose checkpoint is %s has %v left, want %v", test.name, deadline-now, test.left)
+		}
 	}
 }

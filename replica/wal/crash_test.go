@@ -199,6 +199,26 @@ func TestOldSegments(t *testing.T) {
 	}
 }
 
+// A crash right after the creation of a segment leaves it empty, which is not a torn write.
+func TestEmptyLastSegment(t *testing.T) {
+	if r, err := Recover(append(sampleLog().segments, nil), StandardRules()); err != nil || r.Torn {
+		t.Errorf("%+v, %v", r, err)
+	}
+}
+
+func TestCRCs(t *testing.T) {
+	crcs := CRCs{first: 5, values: []uint32{50, 60}}
+	for number := range uint64(9) {
+		want := number == 5 || number == 6
+		if got := crcs.Has(number, uint32(10*number)); got != want {
+			t.Errorf("record %d: got %t, want %t", number, got, want)
+		}
+	}
+	if crcs.Has(5, 60) {
+		t.Error("a record has the checksum of another")
+	}
+}
+
 // Replacing either rule changes the outcome of recovery.
 func TestRules(t *testing.T) {
 	b := sampleLog()
