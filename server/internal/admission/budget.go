@@ -301,12 +301,11 @@ func (b *Budget) startInterval() {
 
 		for _, c := range victims {
 			c.gate.warn("closed a connection that had stalled in the middle of large requests or responses", c)
-			c.abort()
 		}
 	})
 }
 
-// check ends a measurement of progress. It returns the stalled connections that must be closed: the largest ones, until
+// check ends a measurement of progress. It closes and returns some of the stalled connections: the largest ones, until
 // there is room for the waiters of other connections, and those whose own waiters can't be failed.
 func (b *Budget) check() (victims []*Conn) {
 	var stalled []*account
@@ -332,6 +331,7 @@ func (b *Budget) check() (victims []*Conn) {
 		inTheWay := needed > 0 && b.used+needed > b.limits.Total
 		hasTimedOut := a.stalledChecks >= MaxStalledChecks
 		if inTheWay || (hasTimedOut && !a.failWaiters()) {
+			a.conn.abort() // first, so that its grants are out of use before a waiter gets them
 			a.close()
 			victims = append(victims, a.conn)
 		}
