@@ -47,6 +47,10 @@ func (w *World) describeFaults() (text string) {
 
 // deadlineExemption returns a reason why the time of the action.Settle was too short for a verdict, or "".
 func (w *World) deadlineExemption() string {
+	if w.isCatchUpLate() && !w.isCatchUpOverdue() {
+		return "later writes have changed the snapshot that a member needs; end them earlier, or use a longer settle"
+	}
+
 	s, t, timing := &w.settle, &w.settle.tenure, &w.config.Timing
 	majority := w.connectedMajority(w.runningMembers())
 	needed := max(2*s.maxTransferTime, minHeartbeats*(timing.Heartbeat+w.maxDelay(majority)))

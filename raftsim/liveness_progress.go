@@ -30,8 +30,14 @@ type tenure struct {
 	// The current round began at roundStart, when the leader's log ended at target.
 	reached, target raft.Index
 	roundStart      unit.Time
-	// transferTime is the time that the round allows for transferring data.
+	// transferTime is the time that the round allows for transferring the data that the leader had at its start.
 	transferTime unit.Time
+	// extraTime is the time that it adds for the leader's later snapshots, up to the one at snapshotIndex.
+	extraTime     unit.Time
+	snapshotIndex raft.Index
+	// restartTime is when the leader could last have abandoned a transfer, for the snapshot at restartIndex.
+	restartTime  unit.Time
+	restartIndex raft.Index
 }
 
 // isReplicated reports whether all connected members have applied a write of this tenure.
@@ -76,7 +82,8 @@ func (w *World) observeProgress() (waiting []string) {
 	if !slices.ContainsFunc(t.connected, w.lags) {
 		w.startCatchUp()
 	}
-	if !t.isReplicated() || w.isCatchUpOverdue() {
+	w.allowForNewSnapshot()
+	if !t.isReplicated() || w.isCatchUpLate() {
 		for _, id := range t.connected {
 			waiting = append(waiting, w.describeLag(id))
 		}
@@ -95,10 +102,13 @@ func (w *World) observeProgress() (waiting []string) {
 func (w *World) startCatchUp() {
 	s, t := &w.settle, &w.settle.tenure
 	t.reached, t.target = t.target, w.host(t.leader).core().Last().Index
-	t.roundStart, t.transferTime = w.now, 0
+	t.roundStart, t.transferTime, t.extraTime = w.now, 0, 0
+	t.snapshotIndex = w.host(t.leader).core().Snapshot().Last.Index
+	t.restartTime, t.restartIndex = w.now, t.snapshotIndex
 	for _, id := range t.connected {
 		if id != t.leader && w.host(id).replica != nil && w.lags(id) {
-			t.transferTime = max(t.transferTime, w.timeToTransfer(t.leader, id))
+			backlog := w.network.Backlog(w.now, t.leader, id) + w.network.Backlog(w.now, id, t.leader)
+			t.transferTime = max(t.transferTime, backlog+w.timeToTransfer(t.leader, id))
 		}
 	}
 	if t.reached > 0 && !s.isInSecondHalf(w.now) {
@@ -109,6 +119,35 @@ func (w *World) startCatchUp() {
 	if !slices.ContainsFunc(t.connected, w.lags) {
 		t.reached = t.target
 	}
+}
+
+// allowForNewSnapshot extends the round if the leader has a new snapshot, which a member may receive instead of a
+// smaller one. Once the snapshots have advanced by more than RaftLimits.MaxKeepEntries, a correct leader may abandon
+// its transfers, so the time already spent is added too.
+func (w *World) allowForNewSnapshot() {
+	t := &w.settle.tenure
+	newest := w.host(t.leader).core().Snapshot().Last.Index
+	if newest == t.snapshotIndex {
+		return
+	}
+
+	t.snapshotIndex = newest
+	if newest > t.restartIndex+raft.Index(w.raftLimits().MaxKeepEntries) {
+		t.restartTime, t.restartIndex = w.now, newest
+	}
+	for _, id := range t.connected {
+		if w.lags(id) && w.needsSnapshot(id) {
+			needed := t.restartTime - t.roundStart + w.timeToTransfer(t.leader, id)
+			t.extraTime = max(t.extraTime, needed-t.transferTime)
+		}
+	}
+}
+
+// raftLimits returns a configuration with the limits that all members use.
+func (w *World) raftLimits() raft.Config {
+	limits := raft.DefaultConfig(1)
+	w.config.RaftLimits.applyTo(&limits)
+	return limits
 }
 
 // lags reports whether member id has yet to store and apply the target of the current round.
@@ -133,15 +172,36 @@ func (w *World) describeLag(id raft.ID) string {
 	text := fmt.Sprintf("%s has stored %d and applied %d of the %d entries that the leader had %v ago",
 		raft.Name(id), min(r.Node().Durable(), t.target), min(r.Applied(), t.target), t.target,
 		wholeMillis(w.now-t.roundStart))
-	if leader := w.host(t.leader).core(); r.Node().Last().Index+1 < leader.First() {
-		text += fmt.Sprintf(", and needs a snapshot of %d bytes", leader.Snapshot().Size)
+	if w.needsSnapshot(id) {
+		text += fmt.Sprintf(", and needs a snapshot of %d bytes", w.host(t.leader).core().Snapshot().Size)
 	}
 	return text
+}
+
+// needsSnapshot reports whether member id is up, and the leader has compacted the first entry that it may lack.
+func (w *World) needsSnapshot(id raft.ID) bool {
+	r, t := w.Replica(id), &w.settle.tenure
+	if r == nil {
+		return false
+	}
+
+	matched := r.Node().Commit() // later entries may conflict with the leader's, unless one is of its term (§5.3)
+	if last := r.Node().Last(); last.Term == t.term {
+		matched = last.Index
+	}
+	return matched+1 < w.host(t.leader).core().First()
 }
 
 // A round of catching up may take catchUpTimeouts election timeouts, plus transferSlack times the time that the data
 // needs if each message waits for the reply to the previous one.
 const catchUpTimeouts, transferSlack = 10, 3
+
+// isCatchUpLate reports whether the current round has taken too long, unless its extra time counts. Extra time only
+// postpones the verdict: a cluster that is late has not settled.
+func (w *World) isCatchUpLate() bool {
+	t := &w.settle.tenure
+	return t.hasQuorum && w.now > t.roundStart+w.catchUpLimit()-t.extraTime
+}
 
 // isCatchUpOverdue reports whether the current round has taken too long.
 func (w *World) isCatchUpOverdue() bool {
@@ -150,10 +210,10 @@ func (w *World) isCatchUpOverdue() bool {
 }
 
 func (w *World) catchUpLimit() unit.Time {
-	return catchUpTimeouts*w.config.Timing.Election.Max + w.settle.tenure.transferTime
+	return catchUpTimeouts*w.config.Timing.Election.Max + w.settle.tenure.transferTime + w.settle.tenure.extraTime
 }
 
-// timeToTransfer returns how long a leader may take to send member id what that lacks.
+// timeToTransfer returns how long a leader may take to send member id what that lacks, over empty links.
 func (w *World) timeToTransfer(leader, id raft.ID) unit.Time {
 	c, n := &w.config, w.host(leader).core()
 	applied := w.Replica(id).Applied()
@@ -173,8 +233,7 @@ func (w *World) timeToTransfer(leader, id raft.ID) unit.Time {
 		snapshotBytes += int(s.Size) + logBytes
 	}
 
-	limits := raft.DefaultConfig(id)
-	c.RaftLimits.applyTo(&limits)
+	limits := w.raftLimits()
 	window := min(limits.MaxInflight*minMessageSize, limits.MaxInflightBytes)
 	if c.Options.StopAndWait {
 		window = min(window, minMessageSize)
@@ -191,8 +250,7 @@ func (w *World) timeToTransfer(leader, id raft.ID) unit.Time {
 	transmission := network.TransmissionTime(w.network.Settings(leader, id), int64(bytes))
 	replies := network.TransmissionTime(w.network.Settings(id, leader), int64(messages*header))
 	roundTrips := unit.Time(messages) * (w.messageDelay(leader, id) + w.messageDelay(id, leader))
-	backlog := w.network.Backlog(w.now, leader, id) + w.network.Backlog(w.now, id, leader)
-	return backlog + transferSlack*(transmission+replies+roundTrips)
+	return transferSlack * (transmission + replies + roundTrips)
 }
 
 // describePendingChange describes a membership change that the cluster has yet to complete, or returns "".

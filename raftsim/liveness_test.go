@@ -1,6 +1,7 @@
 package raftsim_test
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -58,6 +59,14 @@ func floods(n *raft.Node, now time.Duration, in raft.Input) *raft.Output {
 	return out
 }
 
+// restartsTransfers is a brokenStep with which a leader abandons its transfers whenever it takes a snapshot.
+func restartsTransfers(n *raft.Node, now time.Duration, in raft.Input) *raft.Output {
+	if _, isSnapshot := in.(raft.SnapshotTaken); isSnapshot {
+		n.Step(now, raft.SnapshotUnreadable{})
+	}
+	return n.Step(now, in)
+}
+
 // settleResult runs a scenario whose lines are separated by semicolons, and returns the result of its settle.
 func settleResult(t *testing.T, lines string, step brokenStep) string {
 	t.Helper()
@@ -82,13 +91,39 @@ func settleResult(t *testing.T, lines string, step brokenStep) string {
 	if v := w.Violation(); v != nil {
 		return v.Error() + "\n" + trace.FormatTables(w.Evidence(), "")
 	}
-	sentence, _ := w.Events()[len(w.Events())-1].Sentence()
+	result, _ := w.Inspector().SettleResult()
+	if result == nil {
+		return "the check has not ended"
+	}
+	sentence, _ := result.Sentence()
 	return sentence
 }
 
 // laggard makes S3 miss about 70 kB, on a slow link.
 var laggard = "network bandwidth 64KiB; snapshots every 100 keep 0; at 100ms crash S3; client A register " +
 	strings.Repeat("k", 200) + " keys 100000 writes 100% think 1ms requests 310 endpoint S1; "
+
+// slowSnapshots makes S3 need a snapshot, which takes a round trip for every 100 bytes.
+const slowSnapshots = "network latency 10ms; snapshots every 1 keep 0 chunk 100B; at 0s isolate S3; "
+
+// puts returns n writes of size bytes, 200 ms apart.
+func puts(start time.Duration, n, size int) (lines string) {
+	for i := range time.Duration(n) {
+		at := start + i*200*time.Millisecond
+		lines += fmt.Sprintf("at %v client you@S1 put k %s; ", at, strings.Repeat("v", size))
+	}
+	return lines
+}
+
+// busyTransfer makes the leader take snapshots for 10 s of a settle, much faster than it can send one.
+func busyTransfer(within string) string {
+	return slowSnapshots + puts(time.Second/2, 1, 2000) + "at 1s settle " + within + "; " + puts(time.Second, 50, 1)
+}
+
+// deposedLeader leaves S1 with many entries that it can't commit, and then makes the others write 20 kB.
+var deposedLeader = "network latency 10ms; snapshots every 1 keep 0 chunk 100B; at 500ms isolate S1; " +
+	"client A B C D E F register x writes 100% think 1ms endpoint S1; client other manual; " +
+	"at 3s settle 60s; at 3s client other@leader put k " + strings.Repeat("v", 20_000) + "; "
 
 func TestLivenessAcceptsCorrectClusters(t *testing.T) {
 	const settle = "at 1s settle 20s; "
@@ -110,6 +145,13 @@ func TestLivenessAcceptsCorrectClusters(t *testing.T) {
 		laggard + "at 9s settle 60s; at 9s crash S2; at 9s link duplicate 20%": "settled without S2",
 		laggard + "at 9s settle 60s":                                           "has settled: S1 leads",
 		laggard + "at 9s settle 60s; rules paper":                              "has settled: S1 leads",
+
+		busyTransfer("60s") + "raft-limits inflight 1":            "has settled: S1 leads",
+		busyTransfer("60s") + "raft-limits inflight 1 max-keep 1": "has settled: S1 leads",
+		// The snapshot grows after the check has begun, but before its transfer does.
+		slowSnapshots + settle + puts(time.Second, 1, 20_000) + "raft-limits inflight 1": "has settled: S1 leads",
+		deposedLeader + "raft-limits inflight 1":                                         "has settled",
+		busyTransfer("8s") + "raft-limits inflight 1 max-keep 1":                         "later writes have changed the snapshot",
 
 		settle + "at 1s crash S1 S2":                       "lost its quorum",
 		settle + "at 1s partition S1 | S2 | S3":            "does: no majority",
@@ -147,6 +189,7 @@ func TestLivenessRejectsBrokenClusters(t *testing.T) {
 			"all faults have ended, but S3 has stored",
 		},
 		{laggard + "at 9s settle 60s", floods, "queued"},
+		{busyTransfer("60s") + "raft-limits inflight 1", restartsTransfers, "needs a snapshot"},
 	} {
 		got := settleResult(t, test.lines, test.step)
 		if !strings.HasPrefix(got, "Liveness is violated") || !strings.Contains(got, test.want) {
