@@ -108,8 +108,8 @@ const slowSnapshots = "network latency 10ms; snapshots every 1 keep 0 chunk 100B
 
 // puts returns n writes of size bytes, 200 ms apart.
 func puts(start time.Duration, n, size int) (lines string) {
-	for i := range time.Duration(n) {
-		at := start + i*200*time.Millisecond
+	for i := range n {
+		at := start + time.Duration(i)*200*time.Millisecond
 		lines += fmt.Sprintf("at %v client you@S1 put k %s; ", at, strings.Repeat("v", size))
 	}
 	return lines
@@ -124,6 +124,14 @@ func busyTransfer(within string) string {
 var deposedLeader = "network latency 10ms; snapshots every 1 keep 0 chunk 100B; at 500ms isolate S1; " +
 	"client A B C D E F register x writes 100% think 1ms endpoint S1; client other manual; " +
 	"at 3s settle 60s; at 3s client other@leader put k " + strings.Repeat("v", 20_000) + "; "
+
+// fallsBehindAgain makes S1 and S2 catch up, and then need another snapshot. Its transfer would never end if the check
+// kept sending them writes.
+var fallsBehindAgain = "members 5; seed 150; raft-limits message 1B inflight 1 max-keep 1; network latency 14ms; " +
+	"timing election 50ms..100ms heartbeat 15ms; snapshots every 1 keep 0 chunk 32B; client A B C manual; " +
+	"at 0s isolate S1; at 0s isolate S2; at 1s settle 20s; " +
+	fmt.Sprintf("at 1046ms client A@leader put k0 %[1]s; at 1083ms client B@leader put k1 %[1]s; "+
+		"at 1215ms client C@leader put k2 %[1]s", strings.Repeat("v", 30))
 
 func TestLivenessAcceptsCorrectClusters(t *testing.T) {
 	const settle = "at 1s settle 20s; "
@@ -148,6 +156,7 @@ func TestLivenessAcceptsCorrectClusters(t *testing.T) {
 
 		busyTransfer("60s") + "raft-limits inflight 1":            "has settled: S1 leads",
 		busyTransfer("60s") + "raft-limits inflight 1 max-keep 1": "has settled: S1 leads",
+		fallsBehindAgain: "has settled",
 		// The snapshot grows after the check has begun, but before its transfer does.
 		slowSnapshots + settle + puts(time.Second, 1, 20_000) + "raft-limits inflight 1": "has settled: S1 leads",
 		deposedLeader + "raft-limits inflight 1":                                         "has settled",
@@ -195,6 +204,21 @@ func TestLivenessRejectsBrokenClusters(t *testing.T) {
 		if !strings.HasPrefix(got, "Liveness is violated") || !strings.Contains(got, test.want) {
 			t.Errorf("%s\ngot %s\nwant a violation with %q", test.lines, got, test.want)
 		}
+	}
+}
+
+// S3 completes the check's requests, and then gets stuck. The writes keep giving it extra time until the limit.
+func TestExtraTimeDoesNotSettle(t *testing.T) {
+	getsStuck := func(n *raft.Node, now time.Duration, in raft.Input) *raft.Output {
+		if n.ID() == 3 && now > 1400*time.Millisecond {
+			return ignores[raft.Receive](n, now, in)
+		}
+		return n.Step(now, in)
+	}
+
+	lines := "snapshots every 1 keep 0; raft-limits max-keep 1; at 1s settle 8s; " + puts(time.Second, 50, 1)
+	if got, want := settleResult(t, lines, getsStuck), "has not settled"; !strings.Contains(got, want) {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }
 
