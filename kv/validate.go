@@ -5,8 +5,6 @@ import (
 	"slices"
 	"sort"
 	"strings"
-
-	"github.com/castaway-kv/castaway/internal/smallsort"
 )
 
 // Validate returns an error if the state machine does not accept r. It follows etcd's rules and the order of etcd's
@@ -241,7 +239,7 @@ func sortedConcat(a, b []string) []string {
 
 // mergeSpans sorts the spans and merges those that overlap or touch.
 func mergeSpans(spans []Span) []Span {
-	smallsort.Stable(spans, func(a, b Span) int { return strings.Compare(a.Key, b.Key) })
+	slices.SortStableFunc(spans, func(a, b Span) int { return strings.Compare(a.Key, b.Key) })
 	joined := spans[:0]
 	for _, s := range spans {
 		if last := len(joined) - 1; last >= 0 && s.Key <= joined[last].End {

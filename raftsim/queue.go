@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/castaway-kv/castaway/internal/smallsort"
 	"github.com/castaway-kv/castaway/kv/auth"
 	"github.com/castaway-kv/castaway/kv/watch"
 	"github.com/castaway-kv/castaway/raft"
@@ -181,7 +180,7 @@ func (q *queue) remove(matches func(*scheduledEvent) bool) []timedEvent {
 			found = append(found, k)
 		}
 	}
-	smallsort.Stable(found, func(a, b heapKey) int {
+	slices.SortStableFunc(found, func(a, b heapKey) int {
 		return cmp.Or(cmp.Compare(a.at, b.at), cmp.Compare(a.order, b.order))
 	})
 

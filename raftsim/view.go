@@ -2,10 +2,10 @@ package raftsim
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 	"time"
 
-	"github.com/castaway-kv/castaway/internal/smallsort"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/watch"
 	"github.com/castaway-kv/castaway/raft"
@@ -232,7 +232,7 @@ func (in Inspector) InFlight() []MessageView {
 		list = append(list, f)
 	}
 
-	smallsort.Stable(list, func(a, b MessageView) int { return cmp.Compare(a.ID, b.ID) })
+	slices.SortStableFunc(list, func(a, b MessageView) int { return cmp.Compare(a.ID, b.ID) })
 	return list
 }
 

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/castaway-kv/castaway/internal/smallsort"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/replica/wal"
 )
@@ -34,7 +33,7 @@ type diskState struct {
 func (r *Replica) writeAll(list []raft.Write) {
 	if !r.config.Rules.TermFirst() { // only with an injected bug
 		list = slices.Clone(list)
-		smallsort.Stable(list, func(a, b raft.Write) int {
+		slices.SortStableFunc(list, func(a, b raft.Write) int {
 			return cmp.Compare(termVoteRank(a.Record), termVoteRank(b.Record))
 		})
 	}

@@ -5,7 +5,6 @@ import (
 	"sort"
 	"strings"
 
-	"github.com/castaway-kv/castaway/internal/smallsort"
 	"github.com/castaway-kv/castaway/kv"
 )
 
@@ -282,7 +281,7 @@ func hasKeys(span kv.Span) bool { return span.Key != "" && span.Contains(span.Ke
 
 // newRole returns a role that owns permissions.
 func newRole(name string, permissions []kv.Permission) *Role {
-	smallsort.Stable(permissions, func(a, b kv.Permission) int { return strings.Compare(a.Key, b.Key) })
+	slices.SortStableFunc(permissions, func(a, b kv.Permission) int { return strings.Compare(a.Key, b.Key) })
 	role := &Role{Name: name, Permissions: permissions}
 	for _, p := range permissions {
 		if p.Access == kv.ReadAccess || p.Access == kv.ReadWriteAccess {

@@ -5,10 +5,10 @@ import (
 	"errors"
 	"iter"
 	"math"
+	"slices"
 	"time"
 
 	"github.com/castaway-kv/castaway/internal/cow"
-	"github.com/castaway-kv/castaway/internal/smallsort"
 	"github.com/castaway-kv/castaway/kv"
 )
 
@@ -44,7 +44,7 @@ func (l *Lessor) Promote(now, gracePeriod time.Duration) {
 
 // sortByFireTime stably sorts leases by when their expiry timers fire, earliest first.
 func sortByFireTime(items []queueItem) {
-	smallsort.Stable(items, func(a, b queueItem) int { return cmp.Compare(a.fireAt, b.fireAt) })
+	slices.SortStableFunc(items, func(a, b queueItem) int { return cmp.Compare(a.fireAt, b.fireAt) })
 }
 
 // Demote stops this member from expiring leases until the next Promote.

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/castaway-kv/castaway/internal/smallsort"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
@@ -110,7 +109,7 @@ func Validate(s Scope, a Action) error {
 // Sorted returns a copy of schedule in order of time. Simultaneous actions keep their order.
 func Sorted(schedule []Scheduled) []Scheduled {
 	schedule = slices.Clone(schedule)
-	smallsort.Stable(schedule, func(a, b Scheduled) int { return cmp.Compare(a.At, b.At) })
+	slices.SortStableFunc(schedule, func(a, b Scheduled) int { return cmp.Compare(a.At, b.At) })
 	return schedule
 }
 

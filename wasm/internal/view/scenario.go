@@ -2,8 +2,8 @@ package view
 
 import (
 	"cmp"
+	"slices"
 
-	"github.com/castaway-kv/castaway/internal/smallsort"
 	"github.com/castaway-kv/castaway/raftsim/display"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 	"github.com/castaway-kv/castaway/raftsim/unit"
@@ -19,7 +19,7 @@ func Marks(sc *scenario.Scenario) []protocol.Mark {
 	for _, c := range sc.Captions() {
 		list = append(list, protocol.Mark{Time: int64(c.At), Text: display.Clip(c.Text)})
 	}
-	smallsort.Stable(list, func(a, b protocol.Mark) int { return cmp.Compare(a.Time, b.Time) })
+	slices.SortStableFunc(list, func(a, b protocol.Mark) int { return cmp.Compare(a.Time, b.Time) })
 	return list
 }
 

@@ -1,11 +1,10 @@
 package view
 
 import (
-	"cmp"
+	"slices"
 	"sort"
 
 	"github.com/castaway-kv/castaway/internal/cow"
-	"github.com/castaway-kv/castaway/internal/smallsort"
 	"github.com/castaway-kv/castaway/raftsim/display"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
@@ -27,7 +26,7 @@ func (b *Builder) traceLines() []protocol.TraceLine {
 		}
 	}
 
-	smallsort.Stable(all, cmp.Compare)
+	slices.Sort(all)
 	var list []protocol.TraceLine
 	for _, number := range all {
 		list = append(list, b.traceLine(idx, number))
