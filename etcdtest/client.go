@@ -231,7 +231,7 @@ type client struct {
 func (c *Cluster) newClient() *client {
 	number := c.numClients.Add(1)
 	// Negated, because the random faults use the same seed with their own, positive numbers.
-	rng := rand.New(rand.NewPCG(c.seed, -uint64(number))) //nolint:gosec // must be reproducible
+	rng := rand.New(rand.NewPCG(c.seed, -uint64(number)))
 	return &client{
 		cluster: c, number: int(number), name: fmt.Sprint("c", number),
 		jitter: 2*rng.Float64() - 1, nextTurn: uint64(rng.Uint32()),

@@ -41,7 +41,7 @@ type Cluster struct {
 	lockViolation atomic.Pointer[string]
 
 	// deadProcesses ends when the goroutines of crashed processes should exit, which unwind brings about.
-	deadProcesses context.Context //nolint:containedctx // a signal, not the context of a request
+	deadProcesses context.Context // a signal, not the context of a request
 	unwind        context.CancelFunc
 	watchDeadOnce sync.Once
 	numExits      atomic.Int64

@@ -28,7 +28,7 @@ func TestEndpoints(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	r, err := http.Post(cluster.Endpoint()+"/v3/kv/range", "application/json", strings.NewReader(`{"key": "aw=="}`)) //nolint:noctx // it ends with the cluster
+	r, err := http.Post(cluster.Endpoint()+"/v3/kv/range", "application/json", strings.NewReader(`{"key": "aw=="}`))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -115,7 +115,7 @@ func (e *explorer) limit() int {
 	if e.plan.Budget > 0 {
 		own = maxSchedulesInBudget
 	}
-	return cmp.Or(int(*maxSchedulesFlag), own) //nolint:gosec // a count
+	return cmp.Or(int(*maxSchedulesFlag), own)
 }
 
 // attempts is how often a schedule is tried if its runs differ. On a busy machine, Go sometimes preempts a goroutine,

@@ -419,7 +419,7 @@ var exploredSubjects = map[string]subject{
 		if err != nil || client.Sync(t.Context()) != nil {
 			t.Fatal(err)
 		}
-		set(t, client, "owner", fmt.Sprint(rand.Int())) //nolint:gosec // seeded
+		set(t, client, "owner", fmt.Sprint(rand.Int()))
 		_ = client.Close()
 		if put(t, client) == nil {
 			t.Error("a closed client works")
@@ -452,7 +452,7 @@ var exploredSubjects = map[string]subject{
 	"random-values": {
 		fails: true, want: []string{noVerdict, `The first difference:\n.*put k \d+.*\n.*put k \d+`},
 		test: func(t *testing.T, cluster *etcdtest.Cluster) {
-			set(t, cluster.Client(), "k", fmt.Sprint(randv2.Int())) //nolint:gosec // must differ
+			set(t, cluster.Client(), "k", fmt.Sprint(randv2.Int())) // must differ
 		},
 	},
 	"fails-once": {fails: true, want: []string{noVerdict, "it fails the first time"}, test: func(t *testing.T, cluster *etcdtest.Cluster) {

@@ -63,7 +63,7 @@ func findSchedule(t *testing.T, s settings, test func(*Cluster) bool) (search *e
 // observer looks for an outcome. It only uses what any client can see.
 type observer struct {
 	*Cluster
-	ctx              context.Context //nolint:containedctx // that of the attempt
+	ctx              context.Context // that of the attempt
 	client, reliable *clientv3.Client
 	// key is new in each attempt.
 	key string

@@ -10,7 +10,7 @@ import (
 
 // seedRandomSources makes math/rand and crypto/rand depend on the seed. math/rand/v2 can't be seeded.
 func seedRandomSources(t *testing.T, seed uint64) {
-	rand.Seed(int64(seed))           //nolint:staticcheck,gosec // for libraries that use the global source
+	rand.Seed(int64(seed))           //nolint:staticcheck // for libraries that use the global source
 	defer func() { _ = recover() }() // cryptotest refuses parallel tests
 	cryptotest.SetGlobalRandom(t, seed)
 }
@@ -22,7 +22,7 @@ type randomSample struct {
 }
 
 func sampleRandom() randomSample {
-	return randomSample{rand.Int63(), cryptorand.Text()} //nolint:gosec // the program's source
+	return randomSample{rand.Int63(), cryptorand.Text()}
 }
 
 // firstSamples are two attempts at the first values for the seed 0. They differ for a source that can't be seeded in

@@ -572,14 +572,14 @@ var subjects = map[string]subject{
 		},
 	},
 	"seeded-random": {options: severalFaults, fails: true, want: []string{"these suffice"}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
-		time.Sleep(time.Duration(rand.Int63n(1e9))) //nolint:gosec // must be the same in each run
+		time.Sleep(time.Duration(rand.Int63n(1e9))) // must be the same in each run
 		putForAMinute(t, cluster, func() { t.Fatal("a put has failed") })
 	}},
 	"nondeterministic": {
 		fails: true, options: []etcdtest.Option{etcdtest.Seeds(1)},
 		want: []string{`is not deterministic.*\n.*The first difference:\n.*put k \d+\n.*put k \d+\n`},
 		test: func(t *testing.T, cluster *etcdtest.Cluster) {
-			_, _ = cluster.Client().Put(t.Context(), "k", fmt.Sprint(randv2.Int())) //nolint:gosec // must differ
+			_, _ = cluster.Client().Put(t.Context(), "k", fmt.Sprint(randv2.Int())) // must differ
 			time.Sleep(10 * time.Second)
 			if os.Mkdir(os.TempDir()+"/ran", 0o700) == nil {
 				t.Error("it fails the first time")

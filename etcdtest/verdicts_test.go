@@ -128,7 +128,7 @@ func TestWithoutGoCommand(t *testing.T) {
 	// A copy does not find the rebuild of another test.
 	program := filepath.Join(t.TempDir(), filepath.Base(os.Args[0]))
 	text, err := os.ReadFile(os.Args[0])
-	if err := errors.Join(err, os.WriteFile(program, text, 0o700)); err != nil { //nolint:gosec // a program
+	if err := errors.Join(err, os.WriteFile(program, text, 0o700)); err != nil {
 		t.Fatal(err)
 	}
 
@@ -150,7 +150,7 @@ func TestWarningIsVisible(t *testing.T) {
 	// This replaces the go command, which discards the output of the test binary.
 	fakeGo := filepath.Join(t.TempDir(), "go")
 	shell, err := os.ReadFile("/bin/sh")
-	if err := errors.Join(err, os.WriteFile(fakeGo, shell, 0o700)); err != nil { //nolint:gosec // a program
+	if err := errors.Join(err, os.WriteFile(fakeGo, shell, 0o700)); err != nil {
 		t.Fatal(err)
 	}
 

@@ -43,7 +43,7 @@ func simulate(t *testing.T, start Start, seed uint64, plan faults.Plan, configur
 func inBubble(t *testing.T, seed uint64, f func()) {
 	// A run is reproducible only if rand.Seed takes effect and all goroutines are scheduled on a single CPU.
 	old := os.Getenv("GODEBUG")
-	_ = os.Setenv("GODEBUG", "randseednop=0,"+old) //nolint:usetesting // t.Setenv refuses parallel tests
+	_ = os.Setenv("GODEBUG", "randseednop=0,"+old) // t.Setenv refuses parallel tests
 	defer func() { _ = os.Setenv("GODEBUG", old) }()
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
 	defer func(r io.Reader) { crand.Reader = r }(crand.Reader)
@@ -52,7 +52,7 @@ func inBubble(t *testing.T, seed uint64, f func()) {
 	done, never := make(chan struct{}), make(chan struct{})
 	before := runtime.NumGoroutine()
 	go synctest.Test(t, func(*testing.T) {
-		rand.Seed(int64(seed)) //nolint:staticcheck,gosec // only Seed controls the global source
+		rand.Seed(int64(seed)) //nolint:staticcheck // only Seed controls the global source
 		locks.BeginRun()
 		countTime()
 		f()

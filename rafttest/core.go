@@ -50,7 +50,7 @@ type Core[M, R any] interface {
 func Drive[S, M, R any](newStorage func(ids []uint64) S, open func(id uint64, storage S) Core[M, R]) Start {
 	return func(n *Node) Raft {
 		var ids []uint64
-		for id := range uint64(n.Members()) { //nolint:gosec // it is positive
+		for id := range uint64(n.Members()) {
 			ids = append(ids, id+1)
 		}
 		d := &driver[M, R]{coreDisk: &n.cluster.members[n.id].coreDisk, node: n, applied: make(chan struct{})}
@@ -62,7 +62,7 @@ func Drive[S, M, R any](newStorage func(ids []uint64) S, open func(id uint64, st
 		}
 
 		d.step(nil, func() {
-			d.core = open(ids[n.id], d.storage.(S)) //nolint:forcetypeassert // newStorage has made it
+			d.core = open(ids[n.id], d.storage.(S))
 
 			if _, restored := n.Saved(); !bytes.Equal(restored, d.snapshot) { // it has crashed while saving
 				n.ApplySnapshot(d.snapshotIndex, d.snapshot)
@@ -123,7 +123,7 @@ func (d *driver[M, R]) step(request any, f func()) (response *M) {
 		for _, m := range message.Field(reflect.ValueOf(ready), "Messages").Seq2() {
 			toSender := message.Int(m, "To") == message.Int(reflect.ValueOf(request), "From")
 			if response == nil && toSender && message.IsResponse(m) {
-				response = new(m.Interface().(M)) //nolint:forcetypeassert // see Core
+				response = new(m.Interface().(M))
 			} else {
 				// A core's IDs start at 1, and those of nodes at 0.
 				go d.send(d.node.prepare(message.Int(m, "To")-1, "Step", m.Interface()))
@@ -194,7 +194,7 @@ func (d *driver[M, R]) Step(request M, reply *M) error {
 func (d *driver[M, R]) Propose(command any) (index, term int, leader bool) {
 	d.step(nil, func() {
 		t, leads := d.core.Leads()
-		term = int(t) //nolint:gosec // terms are small
+		term = int(t)
 		// step sets index when it saves the new entry. It stays 0 if the core appends none.
 		d.proposed = &index
 		leader = leads && d.core.Propose(fmt.Append(nil, command)) == nil
@@ -206,14 +206,14 @@ func (d *driver[M, R]) Propose(command any) (index, term int, leader bool) {
 func (d *driver[M, R]) State() (term int, leader bool) {
 	var t uint64
 	d.step(nil, func() { t, leader = d.core.Leads() })
-	return int(t), leader //nolint:gosec // terms are small
+	return int(t), leader
 }
 
 // Snapshot implements Snapshotter. It ignores a snapshot that one from the leader has overtaken.
 func (d *driver[M, R]) Snapshot(index int, snapshot []byte) {
 	d.step(nil, func() {
 		if index > d.snapshotIndex {
-			d.core.Compact(uint64(index), snapshot) //nolint:gosec // it is positive
+			d.core.Compact(uint64(index), snapshot)
 			d.save(index, snapshot)
 		}
 	})

@@ -87,7 +87,7 @@ func (n *network) newRNG(l link) func() float64 {
 	n.linkCounts[l]++
 	h := n.seedHash
 	// The numbers depend only on the seed, the link and its count, so traffic on other links does not change them.
-	h.Word(uint64(l.from)<<32 | uint64(l.to)<<1) //nolint:gosec // node IDs are small
+	h.Word(uint64(l.from)<<32 | uint64(l.to)<<1)
 	if l.reply {
 		h.Word(1)
 	}

@@ -52,7 +52,7 @@ func (n *Node) poll(at locks.Stack) {
 	c.polling.Add(at)
 	c.lastPoll.Store(int64(c.now()))
 	interval := time.Duration(cmp.Or(c.pollUnit.Load(), int64(minObservation))) / 50
-	h := mix.Hash(c.now()) //nolint:gosec // any bits do
+	h := mix.Hash(c.now())
 	h.String(failure.Function(at))
 	time.Sleep(time.Duration((0.5 + fraction(h)) * float64(interval))) // loops must not wake in step
 }
@@ -154,7 +154,7 @@ func (s *pauseSchedule) nextLength(n *Node, fault int, longest time.Duration) ti
 	key := [2]int{n.id, fault}
 	s.counts[key]++
 	h := mix.Hash(n.cluster.seed)
-	h.Word(uint64(n.id)<<48 | uint64(fault)<<32 | s.counts[key]) //nolint:gosec // small and not negative
+	h.Word(uint64(n.id)<<48 | uint64(fault)<<32 | s.counts[key])
 
 	// A quarter of the calls pause: most of them briefly, and some for long enough that an election fits in.
 	x := max(0, 4*fraction(h)-3) // 0, or uniform in [0, 1)

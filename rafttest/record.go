@@ -35,7 +35,7 @@ func (c *cluster) record(e *trace.Event) *trace.Event {
 	e.At = c.now()
 	h := &c.recorder.hash
 	for _, n := range [...]int64{int64(e.At), int64(e.Kind), int64(e.Member), int64(e.Peer)} {
-		h.Word(uint64(n)) //nolint:gosec // only the bits matter
+		h.Word(uint64(n))
 	}
 	h.String(e.Value)
 	if e.Entry != nil {

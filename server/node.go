@@ -181,7 +181,7 @@ func (n *Node) openReplica(log files.Log) error {
 	}
 
 	n.snapshot.noteStore(r.Store())
-	n.snapshot.size = int64(r.Node().Snapshot().Size) //nolint:gosec // no file is that large
+	n.snapshot.size = int64(r.Node().Snapshot().Size)
 	n.replica = r
 	n.freeBytes.Store(math.MaxInt64) // until the first sync
 

@@ -186,5 +186,5 @@ func decodedSize(file []byte) uint64 {
 	rest := bytes.NewReader(file)
 	_ = machine.New(machine.DefaultConfig(1)).Restore(rest) // after an error, the checksum won't match
 
-	return uint64(len(file) - rest.Len()) //nolint:gosec // rest is a part of file
+	return uint64(len(file) - rest.Len())
 }

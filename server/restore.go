@@ -108,7 +108,7 @@ func (s *initialStore) write(dir *files.Dir) error {
 func (s *initialStore) isIn(dir *files.Offline) (bool, error) {
 	base, _ := s.encode(io.Discard) // only the writer can fail
 	if _, err := os.Stat(snapshotPath(dir.Path(), &base.Snapshot)); err != nil {
-		return false, nil //nolint:nilerr // the directory holds something else
+		return false, nil // the directory holds something else
 	}
 
 	report, err := verify(dir)

@@ -139,7 +139,7 @@ func (n *Node) liveGrowth() int64 {
 		return 0
 	}
 
-	entries := int64(n.replica.Applied() - n.replica.Node().Snapshot().Last.Index) //nolint:gosec // a count
+	entries := int64(n.replica.Applied() - n.replica.Node().Snapshot().Last.Index)
 	writes := max(entries, store.Changes()-n.snapshot.storeChanges)
 	return max(0, min(n.logBytes, growth-writes*writeReplayCost))
 }
@@ -230,7 +230,7 @@ func (n *Node) endSnapshot(taken *raft.Snapshot, err error) {
 
 	switch {
 	case err == nil:
-		n.snapshot.size = int64(taken.Size) //nolint:gosec // no file is that large
+		n.snapshot.size = int64(taken.Size)
 		n.step(replica.SnapshotSaved{Index: taken.Last.Index, Size: taken.Size, Checksum: taken.Checksum})
 	case lacksSpace(err):
 		n.snapshot.aborted++

@@ -106,7 +106,7 @@ func checksumInBackground(file *os.File, size uint64) io.Reader {
 	}
 
 	checksum := sync.OnceValues(func() (uint64, error) {
-		return replica.SnapshotChecksum(io.NewSectionReader(file, 0, int64(size))) //nolint:gosec // a file's size
+		return replica.SnapshotChecksum(io.NewSectionReader(file, 0, int64(size)))
 	})
 	go checksum() //nolint:errcheck // the next call returns the same results
 	return replica.ChecksummedFile{Reader: file, Checksum: checksum}

@@ -18,7 +18,7 @@ type nodeStream struct {
 	// number is the stream's ID in the replica.
 	number    uint64
 	client    watch.ClientID
-	ctx       context.Context //nolint:containedctx // it identifies the caller of each new watcher
+	ctx       context.Context // it identifies the caller of each new watcher
 	responses chan watch.Response
 	// numSent counts the calls of Next for which the replica has not been given credit yet.
 	numSent atomic.Int64

@@ -40,7 +40,7 @@ func mainWithBug() {
 			select {}
 		case "handler":
 			handler := http.HandlerFunc(func(http.ResponseWriter, *http.Request) { panic("injected") })
-			_, _ = http.Get(httptest.NewServer(api.CrashOnPanic(handler)).URL) //nolint:noctx,bodyclose // it crashes
+			_, _ = http.Get(httptest.NewServer(api.CrashOnPanic(handler)).URL) // it crashes
 		default:
 			panic("injected")
 		}
@@ -76,7 +76,7 @@ func TestScripts(t *testing.T) {
 			if condition != "tmpfs" {
 				return false, fmt.Errorf("unknown condition %q", condition)
 			}
-			err := exec.Command("unshare", "-rm", "mount", "-t", "tmpfs", "tmpfs", "/tmp").Run() //nolint:noctx // it ends at once
+			err := exec.Command("unshare", "-rm", "mount", "-t", "tmpfs", "tmpfs", "/tmp").Run()
 			return err == nil, nil
 		},
 	})

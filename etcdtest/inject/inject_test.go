@@ -188,7 +188,7 @@ func TestAllCommandsAreValid(t *testing.T) {
 				t.Fatal(err)
 			}
 
-			g := generator{Rand: rand.New(rand.NewPCG(1, 2)), maxTTL: maxTTL, Activity: simserver.Activity{ //nolint:gosec // must be reproducible
+			g := generator{Rand: rand.New(rand.NewPCG(1, 2)), maxTTL: maxTTL, Activity: simserver.Activity{
 				Clients: []string{"c1"}, Watchers: []string{"c1"}, SpareMembers: []string{"S1"}, HasTokens: true,
 				Leases: []simserver.Lease{{Client: "c1", TTL: time.Second}},
 			}}

@@ -26,7 +26,7 @@ type round struct {
 	idPrefix string
 
 	// transient limits the faults that heal by themselves, and permanent the one that does not. endAll ends both.
-	transient, permanent context.Context //nolint:containedctx // signals, not the contexts of requests
+	transient, permanent context.Context // signals, not the contexts of requests
 	endTransient, endAll context.CancelFunc
 	// streams counts the goroutines that end with transient, and permanentFault the one that ends with permanent.
 	streams, permanentFault sync.WaitGroup
@@ -85,12 +85,12 @@ const recoveryStream, pauseStream, maxStreams = 18, 19, 20
 // the numbers, so that none depends on how far the others have come.
 func (r *round) newRNG(stream, index int) (number int, rng *rand.Rand) {
 	number = 1 + stream + index*maxStreams
-	return number, rand.New(rand.NewPCG(r.seed, uint64(number))) //nolint:gosec // must be reproducible
+	return number, rand.New(rand.NewPCG(r.seed, uint64(number)))
 }
 
 // streamRNG returns the random source for the choices that concern a whole stream.
 func (r *round) streamRNG(stream int) *rand.Rand {
-	return rand.New(rand.NewPCG(^r.seed, uint64(stream))) //nolint:gosec // must be reproducible
+	return rand.New(rand.NewPCG(^r.seed, uint64(stream)))
 }
 
 // admit records a fault that is about to begin and returns true, unless Config.Only omits it.

@@ -109,7 +109,7 @@ func (m *Member) admit(call api.Call, needsLeader bool) (leaderless context.Cont
 		}
 		return m.leaderless, nil
 	}
-	return nil, nil //nolint:nilnil // the call is admitted without a condition
+	return nil, nil // the call is admitted without a condition
 }
 
 // startLeaderlessTimer ends the streams that require a leader in three election timeouts.

@@ -59,7 +59,7 @@ type process struct {
 	failedProposals int
 	// leaderless is canceled when the member has had no leader for too long, by leaderlessTimer. It is nil until a
 	// stream needs it.
-	leaderless       context.Context //nolint:containedctx // a signal, not the context of a request
+	leaderless       context.Context // a signal, not the context of a request
 	cancelLeaderless context.CancelFunc
 	leaderlessTimer  *time.Timer
 }

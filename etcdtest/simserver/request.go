@@ -119,7 +119,7 @@ func (m *Member) readLocally(ctx context.Context, caller auth.Caller, request kv
 // pendingCall is a request in flight. It turns the simulator's events for that request into an outcome. Its methods
 // need Cluster.mu.
 type pendingCall struct {
-	ctx           context.Context //nolint:containedctx // that of the request
+	ctx           context.Context // that of the request
 	member        *Member
 	client, label string
 	caller        auth.Caller

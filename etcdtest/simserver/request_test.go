@@ -322,7 +322,7 @@ func TestManyLeasesOnOneStream(t *testing.T) {
 			}
 			stream, err := pb.NewLeaseClient(c.dial(2)).LeaseKeepAlive(t.Context())
 			must(t, err)
-			rng := rand.New(rand.NewPCG(seed, 0)) //nolint:gosec // must be reproducible
+			rng := rand.New(rand.NewPCG(seed, 0))
 			for round := range 4 {
 				time.Sleep(5 * time.Second / 3)
 				if round == 2 {

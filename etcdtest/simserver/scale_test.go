@@ -243,7 +243,7 @@ func connectOften(t *testing.T, c *Cluster, n int) {
 		clients.Go(func() {
 			for range n / parallel {
 				body := strings.NewReader(`{"key": "aw==", "serializable": true}`)
-				r, err := client.Post(ports.URLs()[0]+"/v3/kv/range", "application/json", body) //nolint:noctx // ends with c
+				r, err := client.Post(ports.URLs()[0]+"/v3/kv/range", "application/json", body)
 				if err != nil {
 					t.Error(err)
 					return

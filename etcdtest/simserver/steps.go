@@ -171,8 +171,8 @@ func (c *Cluster) recordEntry(e *trace.Event) {
 	c.recording.revision = cmp.Or(e.Response.At(), c.recording.revision)
 
 	// N is the ticket of the request: one more than its index in the history, or 0 if the leader has proposed it.
-	if call := c.recording.writes[int(e.N)-1]; call != nil { //nolint:gosec // an index
-		delete(c.recording.writes, int(e.N)-1) //nolint:gosec // likewise
+	if call := c.recording.writes[int(e.N)-1]; call != nil {
+		delete(c.recording.writes, int(e.N)-1)
 		call.Apply(e.Response, events)
 	} else if revoke, ok := e.Request.(kv.LeaseRevokeRequest); ok {
 		c.recorder.Expire(revoke.ID, events, e.N != 0)

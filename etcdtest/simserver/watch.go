@@ -29,7 +29,7 @@ type watchStream struct {
 	cluster *Cluster
 	member  raft.ID
 	// ctx identifies the client. Each watcher checks its token again, because that can expire while the stream is open.
-	ctx context.Context //nolint:containedctx // that of the stream
+	ctx context.Context // that of the stream
 	// recorded is nil if the client records its own watches.
 	recorded *steps.Stream
 	origin   steps.Origin

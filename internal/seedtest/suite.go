@@ -53,7 +53,7 @@ func (s *Suite[R]) Run(workers int, run func(seed uint64)) {
 func (s *Suite[R]) RunBatches(workers int, size uint64, run func(from, to uint64)) {
 	if s.next < s.end {
 		batches := (s.end-s.next-1)/size + 1
-		s.next += uint64(s.Shard) % batches * size //nolint:gosec // not negative
+		s.next += uint64(s.Shard) % batches * size
 	}
 
 	var all sync.WaitGroup
@@ -82,7 +82,7 @@ func (s *Suite[R]) take(size uint64) (from, to uint64) {
 	}
 
 	from = s.next
-	s.next += min(size*uint64(max(s.Shards, 1)), s.end-from) //nolint:gosec // positive
+	s.next += min(size*uint64(max(s.Shards, 1)), s.end-from)
 	return from, from + min(size, s.next-from)
 }
 

@@ -34,7 +34,7 @@ func late(d time.Duration) time.Duration {
 	if d <= 0 {
 		return d
 	}
-	jitter := time.Duration(mix.Bits(uint64(time.Now().Add(d).UnixNano())) % 100_000) //nolint:gosec // any bits do
+	jitter := time.Duration(mix.Bits(uint64(time.Now().Add(d).UnixNano())) % 100_000)
 	if t := virtual.Current(); t != nil {
 		jitter = t.Jitter(100_000)
 	}

@@ -119,7 +119,7 @@ func withContext(s grpc.ServerStream, ctx context.Context) grpc.ServerStream { /
 // contextStream is a stream with another context.
 type contextStream struct {
 	grpc.ServerStream
-	ctx context.Context //nolint:containedctx // that of the stream
+	ctx context.Context // that of the stream
 }
 
 func (s contextStream) Context() context.Context { return s.ctx }

@@ -152,7 +152,7 @@ func (s *Server) start() (err error) {
 // rejectEtcdDir returns an error if dir was created by etcd, whose on-disk format differs from ours.
 func rejectEtcdDir(dir string) error {
 	if _, err := os.Stat(filepath.Join(dir, "member")); dir == "" || err != nil {
-		return nil //nolint:nilerr // server.Open reports a directory that can't be read
+		return nil // server.Open reports a directory that can't be read
 	}
 	return fmt.Errorf("%s is a data directory of etcd: nothing was changed; "+
 		"give castaway another one with --data-dir; castaway restore takes over etcd's data", dir)

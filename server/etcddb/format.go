@@ -123,7 +123,7 @@ func unmarshal(data []byte, m protoadapt.MessageV1) error {
 
 // PermissionFromWire converts a permission from etcd's form. An unknown type of access stays unknown.
 func PermissionFromWire(p *authpb.Permission) kv.Permission {
-	access := kv.Access(min(uint32(p.PermType), math.MaxUint8)) //nolint:gosec // a negative type becomes a large one
+	access := kv.Access(min(uint32(p.PermType), math.MaxUint8)) // a negative type becomes a large one
 	return kv.Permission{Access: access, Span: kv.Span{Key: string(p.Key), End: string(p.RangeEnd)}}
 }
 

@@ -370,7 +370,7 @@ func viaWebSocket(ctx context.Context, s *matrixServer, m protoreflect.MethodDes
 		dialer.Subprotocols = []string{"Bearer", token}
 	}
 
-	conn, _, err := dialer.DialContext(ctx, "ws://localhost"+gatewayPath(m), nil) //nolint:bodyclose // it has none
+	conn, _, err := dialer.DialContext(ctx, "ws://localhost"+gatewayPath(m), nil)
 	must(s.t, err)
 	defer conn.Close() //nolint:errcheck // the response has arrived
 	if token != "" && conn.Subprotocol() != "Bearer" {

@@ -24,7 +24,7 @@ import (
 // other members through a relay that stands still during a partition.
 type etcdCluster struct {
 	t            testing.TB
-	ctx          context.Context //nolint:containedctx // ends the processes
+	ctx          context.Context // ends the processes
 	program, dir string
 	processes    []*exec.Cmd
 

@@ -173,7 +173,7 @@ func (simulatedCluster) startAdded(int)     {}
 type prober struct {
 	faultyCluster
 	t   *testing.T
-	ctx context.Context //nolint:containedctx // ends before the test's timeout
+	ctx context.Context // ends before the test's timeout
 	// clients holds a client of each member, and ids the members' IDs.
 	clients []*clientv3.Client
 	ids     []uint64

@@ -104,7 +104,6 @@ func startRealEtcd(t *testing.T, flags ...string) process {
 // httpClient returns a client that connects to a Unix socket, whatever the URL. It trusts every certificate.
 func httpClient(socket string) *http.Client {
 	return &http.Client{Transport: &http.Transport{
-		//nolint:gosec // the server makes one for each run
 		ForceAttemptHTTP2: true, TLSClientConfig: &tls.Config{InsecureSkipVerify: true},
 		DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
 			var d net.Dialer

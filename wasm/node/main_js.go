@@ -55,7 +55,7 @@ var input, output []byte
 // little-endian integers.
 func receive(s *session) {
 	input = append(input[:0], make([]byte, inputSize())...)
-	readInput(unsafe.Pointer(unsafe.SliceData(input))) //nolint:gosec // the host writes inputSize bytes
+	readInput(unsafe.Pointer(unsafe.SliceData(input))) // the host writes inputSize bytes
 
 	for rest := input; len(rest) > 0; {
 		id, size := binary.LittleEndian.Uint32(rest), binary.LittleEndian.Uint32(rest[4:])
@@ -75,7 +75,7 @@ func send(id uint32, r nodewire.Reply) {
 	output = nil
 
 	b = nodewire.AppendReply(b, r)
-	writeReply(id, unsafe.Pointer(&b[0]), uint32(len(b))) //nolint:gosec // the host copies the bytes
+	writeReply(id, unsafe.Pointer(&b[0]), uint32(len(b))) // the host copies the bytes
 	runtime.KeepAlive(b)
 
 	if cap(b) <= maxKeptBuffer {

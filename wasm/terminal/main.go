@@ -62,7 +62,7 @@ func connect(_ js.Value, args []js.Value) any {
 		"fromNode": replies.export(func(args []js.Value) func() {
 			reply := make([]byte, args[1].Length())
 			js.CopyBytesToGo(reply, args[1])
-			return func() { node.Receive(uint32(args[0].Int()), reply) } //nolint:gosec // it is an ID that toNode got
+			return func() { node.Receive(uint32(args[0].Int()), reply) }
 		}),
 		"reset": replies.export(func([]js.Value) func() { return node.Reset }),
 	}

@@ -153,7 +153,7 @@ func (r *Run) serveQuery(q query, member *machine.Machine) (figure.Row, result) 
 	switch q {
 	case "Status":
 		header.Revision = int64(member.Store().Revision())
-		index := uint64(header.Revision) //nolint:gosec // positive
+		index := uint64(header.Revision)
 		return row, encode(&pb.StatusResponse{
 			Header: header, Version: api.Version, Leader: 1, RaftTerm: 1, RaftIndex: index, RaftAppliedIndex: index,
 			DbSize: max(1, member.Size()), DbSizeInUse: max(1, member.Size()),

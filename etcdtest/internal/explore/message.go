@@ -19,7 +19,7 @@ import (
 type message struct {
 	client *client
 	// ctx ends when the client no longer waits for the message.
-	ctx context.Context //nolint:containedctx // that of the call
+	ctx context.Context // that of the call
 	// body is a kv.Request or a query, its result if the response is slow, or a touch. With a stream, it is a
 	// watch.CreateRequest, a watch.Response or a resumption.
 	body   any
@@ -91,7 +91,7 @@ func (r *Run) collectMessages() {
 		}
 
 		m.identity = m.content
-		m.identity.Word(uint64(x.sent)) //nolint:gosec // positive
+		m.identity.Word(uint64(x.sent))
 		if x.repeats[r.repeatKey(m)] >= maxRepeats {
 			r.trace.HasPolled = true
 			// A loop that only ends with its deadline must still get there.

@@ -152,7 +152,7 @@ func (r *Run) observe(m *message, content []byte) {
 	h := &m.client.observed
 	h.Word(m.identity.Sum())
 	h.Bytes(content)
-	h.Word(uint64(r.now())) //nolint:gosec // not negative
+	h.Word(uint64(r.now()))
 }
 
 // fail gives a request one of the fates after which its client gets an error.

@@ -216,8 +216,8 @@ func (r *Run) decide(others [numRanks]int) (index int) {
 		fork.State = r.hash(n)
 		r.trace.Forks = append(r.trace.Forks, fork)
 	}
-	r.decisions.Word(uint64(1 + index)) //nolint:gosec // positive
-	r.path.Word(uint64(1 + index))      //nolint:gosec // likewise
+	r.decisions.Word(uint64(1 + index))
+	r.path.Word(uint64(1 + index))
 
 	r.steps++
 	if r.steps > maxSteps {
@@ -244,20 +244,20 @@ func (r *Run) deviate(n int) int {
 // hash returns a hash of everything that the future of a deterministic program depends on; see the package's comment.
 func (r *Run) hash(numChoices int) mix.Hash {
 	h := r.historyHash
-	h.Word(uint64(r.now()))      //nolint:gosec // not negative
-	h.Word(uint64(r.faultsLeft)) //nolint:gosec // likewise
+	h.Word(uint64(r.now()))
+	h.Word(uint64(r.faultsLeft))
 	h.String(strconv.FormatBool(r.mayDelay))
 	h.Word(r.decisions.Sum())
 	h.Word(r.program.observed.Sum())
-	h.Word(uint64(r.waited)) //nolint:gosec // not negative
+	h.Word(uint64(r.waited))
 	for _, x := range r.clients {
 		h.Word(x.observed.Sum())
 	}
 
 	for _, m := range slices.Concat(r.pending, r.delayed) {
-		h.Word(uint64(m.client.number)) //nolint:gosec // positive
+		h.Word(uint64(m.client.number))
 		h.Word(m.identity.Sum())
-		h.Word(uint64(m.heldUntil)) //nolint:gosec // not negative
+		h.Word(uint64(m.heldUntil))
 	}
 
 	// The requests don't show the order in the queue for a mutex, so such a state equals none of another schedule.
@@ -265,7 +265,7 @@ func (r *Run) hash(numChoices int) mix.Hash {
 		h.Word(r.path.Sum())
 		r.trace.Caveats |= MutexOrder
 	}
-	h.Word(uint64(numChoices)) //nolint:gosec // positive
+	h.Word(uint64(numChoices))
 	return h
 }
 
@@ -326,9 +326,9 @@ func (r *Run) noteChange(request kv.Request) {
 	h.Bytes(encodeRequest(request))
 	switch request.(type) {
 	case kv.LeaseGrantRequest, kv.LeaseKeepAliveRequest:
-		h.Word(uint64(r.now())) //nolint:gosec // not negative
+		h.Word(uint64(r.now()))
 	default:
-		h.Word(uint64(r.machine.Store().Revision())) //nolint:gosec // likewise
+		h.Word(uint64(r.machine.Store().Revision()))
 	}
 	r.historyHash += h
 
@@ -340,8 +340,8 @@ func (r *Run) noteChange(request kv.Request) {
 // hashNow returns a hash of h and data, with the present time and revision.
 func (r *Run) hashNow(h mix.Hash, data []byte) mix.Hash {
 	h.Bytes(data)
-	h.Word(uint64(r.now()))                      //nolint:gosec // not negative
-	h.Word(uint64(r.machine.Store().Revision())) //nolint:gosec // likewise
+	h.Word(uint64(r.now()))
+	h.Word(uint64(r.machine.Store().Revision()))
 	return h
 }
 

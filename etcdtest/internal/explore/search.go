@@ -211,7 +211,7 @@ func (s *Search) enqueue(parent *node, f Fork, from, to int) {
 
 		// One schedule beyond the limit shows that the search is not complete, and how far it has come.
 		if isOwn && s.Finished+len(s.queue) <= s.Limit {
-			s.queue = append(s.queue, &node{parent, int32(f.Step), int32(i), f.State}) //nolint:gosec // see maxSteps
+			s.queue = append(s.queue, &node{parent, int32(f.Step), int32(i), f.State})
 		}
 	}
 }

@@ -24,7 +24,7 @@ type stream struct {
 	// The embedded interface is nil: clientv3 needs none of its other methods.
 	grpc.ClientStream
 	client  *client
-	ctx     context.Context //nolint:containedctx // that of the call
+	ctx     context.Context // that of the call
 	results chan result
 	// isKeepAliveOnce is set if the stream is only for one renewal, which the program waits for.
 	isKeepAliveOnce bool

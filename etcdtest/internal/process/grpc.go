@@ -84,7 +84,7 @@ type stream struct {
 	// The embedded stream must not be used after the crash.
 	grpc.ClientStream
 	process *Process
-	ctx     context.Context //nolint:containedctx // that of the call
+	ctx     context.Context // that of the call
 	// renewals has the leases that clientv3 tries to keep alive after the crash.
 	renewals chan int64
 }

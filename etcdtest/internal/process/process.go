@@ -23,7 +23,7 @@ import (
 type Process struct {
 	config Config
 	// untilCrash ends with a crash. exited is closed if the main function ends before that.
-	untilCrash context.Context //nolint:containedctx // a signal, not the context of a request
+	untilCrash context.Context // a signal, not the context of a request
 	kill       context.CancelFunc
 	exited     chan struct{}
 	// restart is closed when the downtime is over.

@@ -74,7 +74,7 @@ func (s *Step) exactKey() key {
 	if s.Mismatch != nil {
 		k = k.with(s.Mismatch.Actual.Text)
 	}
-	return k + key(s.Revision) //nolint:gosec // a hash
+	return k + key(s.Revision)
 }
 
 func (l List) keys(of func(*Step) key) []key {

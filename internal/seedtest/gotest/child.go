@@ -34,7 +34,7 @@ func NewChild[Task, Record any](variable string) *Child[Task, Record] {
 	}
 
 	var err error
-	if c.file, err = os.OpenFile(name, os.O_RDWR|os.O_APPEND, 0); err == nil { //nolint:gosec // from the parent
+	if c.file, err = os.OpenFile(name, os.O_RDWR|os.O_APPEND, 0); err == nil {
 		err = errors.Join(json.NewDecoder(c.file).Decode(&c.Task), os.Unsetenv(variable))
 	}
 	if err != nil {

@@ -65,7 +65,7 @@ func (b *Build) keepCoverage(ctx context.Context) error {
 	}
 
 	name := filepath.Join(b.Dir, "cover.out")
-	cmd := exec.CommandContext(ctx, os.Args[0], "-test.run=^$", "-test.coverprofile="+name) //nolint:gosec // this test
+	cmd := exec.CommandContext(ctx, os.Args[0], "-test.run=^$", "-test.coverprofile="+name)
 	cmd.Dir = startDir
 	_ = cmd.Run() // TestMain may fail without tests
 	profile, err := os.ReadFile(name)

@@ -70,7 +70,7 @@ func (b *Build) Go(ctx context.Context, args ...string) ([]byte, error) {
 
 func (b *Build) run(ctx context.Context, args ...string) ([]byte, error) {
 	var stderr bytes.Buffer
-	cmd := exec.CommandContext(ctx, b.goCommand, args...) //nolint:gosec // the flags of this binary
+	cmd := exec.CommandContext(ctx, b.goCommand, args...)
 	cmd.Stderr, cmd.Dir = &stderr, startDir
 	cmd.Env = slices.Concat(cmd.Environ(), b.env, []string{gogcEnv()})
 	out, err := cmd.Output()

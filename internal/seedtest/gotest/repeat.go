@@ -44,7 +44,7 @@ func Command(test string, flags ...string) string {
 func Reexec(test string, timeout time.Duration, flags ...string) *exec.Cmd {
 	args := []string{"-test.run=" + runPattern(test), "-test.count=1", "-test.timeout=" + timeout.String()}
 	args = append(args, inheritFlags(flags)...)
-	cmd := exec.CommandContext(killAfter(timeout), os.Args[0], args...) //nolint:gosec // this test binary
+	cmd := exec.CommandContext(killAfter(timeout), os.Args[0], args...)
 	cmd.Env = os.Environ()
 	return cmd
 }

@@ -20,7 +20,7 @@ func (p *Polling) Add(at locks.Stack) bool {
 // Lines returns where the loops are, sorted.
 func (p *Polling) Lines() (lines []string) {
 	for at := range p.stacks.Range {
-		lines = append(lines, strings.Join(Lines(at.(locks.Stack)), " ← ")) //nolint:forcetypeassert // see Add
+		lines = append(lines, strings.Join(Lines(at.(locks.Stack)), " ← "))
 	}
 	slices.Sort(lines)
 	return slices.Compact(lines)

@@ -112,7 +112,7 @@ type rng struct{ *rand.Rand }
 
 // newRNG returns one of the independent random sources of a seed.
 func newRNG(seed, stream uint64) *rng {
-	return &rng{rand.New(rand.NewPCG(seed, stream))} //nolint:gosec // must be reproducible
+	return &rng{rand.New(rand.NewPCG(seed, stream))}
 }
 
 // oneIn returns true with probability 1/n.

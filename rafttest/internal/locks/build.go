@@ -38,7 +38,7 @@ func Rewrite(list []byte, dir string, replace map[string]string) error {
 		}
 
 		name := filepath.Join(folder, base)
-		text, err := os.ReadFile(cmp.Or(replace[name], name)) //nolint:gosec // the code under test
+		text, err := os.ReadFile(cmp.Or(replace[name], name))
 		if err != nil {
 			return err
 		}

@@ -50,7 +50,7 @@ type Member struct {
 	// Schedule, if set, is called before a goroutine locks a mutex, and again if it has had to wait.
 	Schedule func(goroutine int)
 
-	labels context.Context //nolint:containedctx // only a container of labels
+	labels context.Context // only a container of labels
 	pause  func()
 }
 

@@ -236,7 +236,7 @@ type Wait struct{ Waiter, Holder *Call }
 // Stuck returns the members' waits for locks that nobody has released for d. All other goroutines must be blocked.
 func Stuck(d time.Duration) (list []Wait) {
 	for key := range waits.Range {
-		w := key.(*waiter) //nolint:forcetypeassert // nothing else is stored
+		w := key.(*waiter)
 		w.lock.mu.Lock()
 		// call is nil for a goroutine of no member. A release wakes only the first waiter, so only its time is current.
 		if w.call != nil && time.Since(w.lock.queue[0].since) >= d {

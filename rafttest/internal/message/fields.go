@@ -153,7 +153,7 @@ func Int(v reflect.Value, path ...string) int {
 	case v.CanInt():
 		return int(v.Int())
 	case v.CanUint():
-		return int(v.Uint()) //nolint:gosec // indices and terms are small
+		return int(v.Uint())
 	}
 	return 0
 }

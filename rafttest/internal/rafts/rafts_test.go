@@ -101,7 +101,7 @@ func TestTimersAreLate(t *testing.T) {
 		"Timer.Reset":  func() { x := time.NewTimer(time.Hour); x.Reset(d); <-x.C },
 		"Ticker.Reset": func() { x := time.NewTicker(time.Hour); x.Reset(d); <-x.C },
 		"AfterFunc":    func() { done := make(chan bool); time.AfterFunc(d, func() { close(done) }); <-done },
-		"context":      func() { ctx, cancel := context.WithTimeout(context.Background(), d); <-ctx.Done(); cancel() }, //nolint:usetesting // t's is outside the bubble
+		"context":      func() { ctx, cancel := context.WithTimeout(context.Background(), d); <-ctx.Done(); cancel() }, // t's is outside the bubble
 	}
 
 	rafttest.Run(t, func(n *rafttest.Node) rafttest.Raft {
@@ -123,8 +123,8 @@ func TestTimersAreLate(t *testing.T) {
 func TestWithoutRebuild(t *testing.T) {
 	goruntime.SkipIfUnknown(t)
 	program, err := os.ReadFile(os.Args[0])
-	copied := filepath.Join(t.TempDir(), filepath.Base(os.Args[0]))                // away from the build that other tests share
-	if err := errors.Join(err, os.WriteFile(copied, program, 0o700)); err != nil { //nolint:gosec // a program
+	copied := filepath.Join(t.TempDir(), filepath.Base(os.Args[0])) // away from the build that other tests share
+	if err := errors.Join(err, os.WriteFile(copied, program, 0o700)); err != nil {
 		t.Fatal(err)
 	}
 

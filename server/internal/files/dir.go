@@ -142,7 +142,7 @@ func (d *Dir) restrictAccess() {
 		// The trailing separator makes WalkDir follow a root that is a symbolic link.
 		_ = filepath.WalkDir(root+string(filepath.Separator), func(path string, e fs.DirEntry, err error) error {
 			if err != nil || e.Type() == fs.ModeSymlink {
-				return nil //nolint:nilerr // continue with the other files
+				return nil // continue with the other files
 			}
 			if info, err := e.Info(); err == nil && info.Mode().Perm()&^dirMode != 0 {
 				_ = os.Chmod(path, info.Mode().Perm()&dirMode)

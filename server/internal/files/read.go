@@ -148,7 +148,7 @@ func listNames(path string) (names []string, err error) {
 // disk that is not mounted.
 func checkLink(path string) error {
 	if _, err := os.Lstat(path); err != nil {
-		return nil //nolint:nilerr // there is no link
+		return nil // there is no link
 	}
 
 	_, err := os.Stat(path)

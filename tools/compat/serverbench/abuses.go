@@ -241,7 +241,7 @@ func gatewayBody(ctx context.Context, a *abuser) error {
 
 	response, err := http.DefaultClient.Do(request)
 	if err != nil {
-		return nil //nolint:nilerr // the server may close the connection before the body is sent
+		return nil // the server may close the connection before the body is sent
 	}
 	if response.StatusCode == http.StatusOK {
 		err = errors.New("expected a refusal")

@@ -129,7 +129,7 @@ func (s *server) kill() {
 func (s *server) connect() ([]*clientv3.Client, error) {
 	config := clientv3.Config{Endpoints: []string{s.url}, Logger: zap.NewNop()}
 	if strings.HasPrefix(s.url, "https:") {
-		config.TLS = &tls.Config{InsecureSkipVerify: true} //nolint:gosec // the certificate is self-signed
+		config.TLS = &tls.Config{InsecureSkipVerify: true} // the certificate is self-signed
 	}
 
 	for range connections {

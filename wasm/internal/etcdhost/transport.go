@@ -39,7 +39,7 @@ func (h *Host) socket(ctx context.Context, o *operation, l link) error {
 			o.output(buffer[:n])
 		}
 		if err != nil {
-			return nil //nolint:nilerr // a peer only learns that the connection has ended
+			return nil // a peer only learns that the connection has ended
 		}
 	}
 }

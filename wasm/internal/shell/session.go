@@ -225,7 +225,7 @@ func (t *task) readCommand(ctx context.Context) ([]*syntax.Stmt, error) {
 	first, err := t.awaitLine(ctx, CommandPrompt)
 	switch {
 	case err != nil: // the shell itself ignores Ctrl-D
-		return nil, nil //nolint:nilerr // the caller checks ctx
+		return nil, nil // the caller checks ctx
 	case first.pasted && first.command == "":
 		t.consume(ctx)
 		return nil, nil

@@ -209,7 +209,7 @@ func TestListenAddress(t *testing.T) {
 	depth.SkipIfShort(t, "it listens on all interfaces for a moment")
 
 	isReachable := func(url string) bool {
-		conn, err := net.Dial("tcp", strings.Replace(url, "http://127.0.0.1", "127.0.0.2", 1)) //nolint:noctx // loopback
+		conn, err := net.Dial("tcp", strings.Replace(url, "http://127.0.0.1", "127.0.0.2", 1))
 		return err == nil && conn.Close() == nil
 	}
 

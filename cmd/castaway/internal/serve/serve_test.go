@@ -87,7 +87,7 @@ func startCommand(t *testing.T, args ...string) testServer {
 // post sends a request to the JSON gateway and returns the response body.
 func (s testServer) post(t *testing.T, path, body string) string {
 	t.Helper()
-	response, err := http.Post(s.url+path, "application/json", strings.NewReader(body)) //nolint:noctx // the test ends it
+	response, err := http.Post(s.url+path, "application/json", strings.NewReader(body))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -157,7 +157,7 @@ func TestServeOnFailingDisk(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "data")
 	s := startServe(t, "--data-dir", dir)
 	s.post(t, "/v3/kv/put", `{"key":"Zm9v","value":"YmFy"}`)
-	watch, err := http.Post(s.url+"/v3/watch", "application/json", strings.NewReader(`{"create_request":{"key":"Zm9v"}}`)) //nolint:noctx // it ends
+	watch, err := http.Post(s.url+"/v3/watch", "application/json", strings.NewReader(`{"create_request":{"key":"Zm9v"}}`))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -168,7 +168,7 @@ func TestServeOnFailingDisk(t *testing.T) {
 
 	// The next write notices that the lock file is gone.
 	for status := http.StatusOK; status == http.StatusOK; {
-		response, err := http.Post(s.url+"/v3/kv/put", "application/json", strings.NewReader(`{"key":"Zm9v"}`)) //nolint:noctx // it ends
+		response, err := http.Post(s.url+"/v3/kv/put", "application/json", strings.NewReader(`{"key":"Zm9v"}`))
 		if err != nil {
 			break // the connection can end before the response
 		}

@@ -34,7 +34,7 @@ type Raft struct{ member *peers.Raft }
 func New(id, members int, transport Transport, storage Storage, applied chan<- Entry) *Raft {
 	config := peers.Config{
 		ID: id, Clients: make([]peers.Client, members), Saved: storage.Load(), Save: storage.Store,
-		Apply: func(index int, command any) { applied <- Entry{index, command.([]byte)} }, //nolint:forcetypeassert // see Submit
+		Apply: func(index int, command any) { applied <- Entry{index, command.([]byte)} },
 	}
 	for peer := range members {
 		if peer != id {
@@ -79,9 +79,9 @@ type client struct {
 func (c client) Call(method string, args, reply any) (err error) {
 	switch reply := reply.(type) {
 	case *VoteReply:
-		*reply, err = c.RequestVote(c.to, args.(VoteRequest)) //nolint:forcetypeassert // it belongs to the reply
+		*reply, err = c.RequestVote(c.to, args.(VoteRequest))
 	case *AppendReply:
-		*reply, err = c.AppendEntries(c.to, args.(AppendRequest)) //nolint:forcetypeassert // as above
+		*reply, err = c.AppendEntries(c.to, args.(AppendRequest))
 	default:
 		err = fmt.Errorf("unknown method %s", method)
 	}
