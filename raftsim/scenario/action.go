@@ -171,7 +171,7 @@ func parseWhen(r *parser) (parsedAction, error) {
 	return parsedAction{action: when, text: text}, nil
 }
 
-// parseAtStatement reads the rest of an `at TIME …` line: a fault, a request, a caption, a bookmark or a quiz.
+// parseAtStatement reads the rest of an `at TIME …` line: a fault, a request, a caption or a bookmark.
 func parseAtStatement(r *parser) (string, error) {
 	sc, l := r.sc, r.line
 	var err error

@@ -1,10 +1,8 @@
 package scenario
 
 import (
-	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/castaway-kv/castaway/internal/syntax"
 	"github.com/castaway-kv/castaway/kv"
@@ -29,17 +27,16 @@ type lesson struct {
 	marks    []Mark
 }
 
-// Captions returns the narration from the `at TIME say` and `at TIME ask` lines, in order of time.
+// Captions returns the narration from the `at TIME say` lines, in order of time.
 func (s *Scenario) Captions() []Caption { return slices.Clone(s.lesson.captions) }
 
 // Marks returns the bookmarks from the `at TIME mark` lines, in order of time.
 func (s *Scenario) Marks() []Mark { return slices.Clone(s.lesson.marks) }
 
-// lessonStatements lists the parsers of the `at TIME` lines that only annotate a run: `say`, `mark` and `ask`.
+// lessonStatements lists the parsers of the `at TIME` lines that only annotate a run: `say` and `mark`.
 var lessonStatements = []keywordParser[string]{
 	{"say", parseSayStatement},
 	{"mark", parseMarkStatement},
-	{"ask", parseAskStatement},
 }
 
 // parseSayStatement reads the TEXT of `at TIME say TEXT`, a caption to show during playback.
@@ -59,38 +56,4 @@ func parseMarkStatement(r *parser) (string, error) {
 	}
 	r.sc.lesson.marks = append(r.sc.lesson.marks, Mark{r.line.at, name})
 	return kv.Quote(name), err
-}
-
-// parseAskStatement reads the rest of `at TIME ask QUESTION right ANSWER wrong ANSWER …`. It is a caption that lists
-// the answers, without saying which is right.
-func parseAskStatement(r *parser) (text string, err error) {
-	question, err := r.NonEmpty("a question in quotes")
-	if err != nil {
-		return "", err
-	}
-
-	words := []string{question}
-	var answers []string
-	hasRight := false
-	for len(answers) < 2 || !r.Done() {
-		kind, err := r.Choice("word", "right", "wrong")
-		if err != nil {
-			return "", err
-		}
-		answer, err := r.NonEmpty("an answer in quotes")
-		if err != nil {
-			return "", err
-		}
-		answers = append(answers, answer)
-		hasRight = hasRight || kind == "right"
-		words = append(words, kind, answer)
-	}
-
-	if !hasRight {
-		return "", errors.New("expected at least one right answer")
-	}
-	slices.Sort(answers)
-	caption := Caption{r.line.at, question + " (" + strings.Join(answers, " / ") + ")"}
-	r.sc.lesson.captions = append(r.sc.lesson.captions, caption)
-	return quoteWords(words...), nil
 }

@@ -286,8 +286,6 @@ func TestParseErrors(t *testing.T) {
 		{"say", head + "at 1s say\nrun 3s\n", `line 2, column 10: at: say: the line ends too early: expected a sentence in quotes`},
 		{"say two words", head + "at 1s say a b\nrun 3s\n", `line 2, column 13: at: unexpected "b": expected the end of the line`},
 		{"marked twice", head + "at 1s mark m\nat 2s mark m\nrun 3s\n", `line 3, column 12: at: mark: there is already a mark "m" at 1s`},
-		{"one answer", head + "at 1s ask q right r\nrun 3s\n", `line 2, column 20: at: ask: the line ends too early: expected right or wrong`},
-		{"no right answer", head + "at 1s ask q wrong r wrong w\nrun 3s\n", `line 2, column 27: at: ask: expected at least one right answer`},
 		{"event", head + "goal g becomes-leadr\nrun 3s\n", `line 2, column 8: goal: unknown event "becomes-leadr": did you mean "becomes-leader"?`},
 		{"event at the leader", head + "goal g becomes-leader at leader\nrun 3s\n", `line 2, column 26: goal: expected a member's name such as S1, found "leader"`},
 		{"hint without a goal", head + "hint h\nrun 3s\n", `line 2, column 6: hint: there is no goal before it: expected a goal, and then its hints`},

@@ -212,7 +212,7 @@ func genEdit(t *rapid.T, span unit.Time) action.Action {
 
 func genLessonStatement(i int) *rapid.Generator[string] {
 	return rapid.SampledFrom([]string{
-		"say 'something to see'", fmt.Sprintf("mark m%d", i), "ask 'Who leads?' right S1 wrong \"nobody's leader\"",
+		"say 'something to see'", fmt.Sprintf("mark m%d", i), `say "nobody's leader"`,
 	})
 }
 

@@ -33,7 +33,7 @@ func vocabulary() []string {
 
 	words = append(words, membershipChanges...)
 	words = append(words, strings.Fields(`
-		etcd paper leader any none refused unknown not-started on you torn rate jump wall by log save restore bump is and for snapshot normal unlimited client then times at of right wrong
+		etcd paper leader any none refused unknown not-started on you torn rate jump wall by log save restore bump is and for snapshot normal unlimited client then times at of
 		--prefix --from-key --rev --limit --order --sort-by --min-mod-rev --max-mod-rev --min-create-rev --max-create-rev
 		--keys-only --count-only --consistency --lease --prev-kv --ignore-value --ignore-lease --id --once --keys
 		--compare --then --else --key --action put delete create

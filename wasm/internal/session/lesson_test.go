@@ -11,7 +11,7 @@ members 5
 seed 2
 rules paper
 client A B manual
-at 1s ask 'Who gets a response?' right B wrong A
+at 1s say 'Who gets a response?'
 run 10s
 goal 'Isolate it' is leaders 2
 offer 'Isolate' isolate leader
