@@ -17,6 +17,9 @@ import (
 //	level NAME, NAME    before the first section: the features of a level
 //	wish NAME: A, B     before the first section: what a client of a level writes, as KEY VALUE, and "read"
 //	hint TEXT           the first hint in a level
+//	first-prompt TEXT   replaces the invitation to make the first move
+//	wait-prompt TEXT    replaces the invitation to move while the learner can let time pass
+//	point NAME, NAME    what the figure points at to teach the taps: a client, or "members"
 //	improves            the section's rule is no answer to the question, but improves on the remedy
 //
 // In the notes for the lecturer, "Figure" may be followed by "Bugs", with the names of known bugs, or "nothing".
@@ -110,10 +113,16 @@ func (s *Section) readComment() error {
 			s.Wishes = append(s.Wishes, text)
 		case "hint":
 			s.Hint = text
+		case "first-prompt":
+			s.FirstPrompt = text
+		case "wait-prompt":
+			s.WaitPrompt = text
+		case "point":
+			s.PointsAt = strings.Split(text, ", ")
 		case "improves":
 			s.Improves = true
 		default:
-			const keywords = "show, with, draw, card, level, wish, hint or improves"
+			const keywords = "show, with, draw, card, level, wish, hint, first-prompt, wait-prompt, point or improves"
 			return fmt.Errorf("%d: expected %s in the comment, found %q", s.line, keywords, line)
 		}
 	}

@@ -74,6 +74,9 @@ type Section struct {
 	Features, Wishes []string `json:"-"`
 	Hint             string   `json:"-"`
 	Improves         bool     `json:"-"`
+	// FirstPrompt, WaitPrompt and PointsAt are the lines "first-prompt", "wait-prompt" and "point" of a level.
+	FirstPrompt, WaitPrompt string   `json:"-"`
+	PointsAt                []string `json:"-"`
 
 	// line is the line number of the heading.
 	line int

@@ -36,6 +36,14 @@ type Run struct {
 	Why     string `json:"why"`
 	// Hint is a question that leads to an attack.
 	Hint string `json:"hint,omitempty"`
+	// FirstPrompt replaces the invitation to make the first move. WaitPrompt replaces a later one, while the learner
+	// can let time pass.
+	FirstPrompt string `json:"firstPrompt,omitempty"`
+	WaitPrompt  string `json:"waitPrompt,omitempty"`
+	// PointsAtClient names a client that the figure points at before the first move. With PointsAtMembers, it points at
+	// the members until the learner has made a move on one.
+	PointsAtClient  string `json:"pointsAtClient,omitempty"`
+	PointsAtMembers bool   `json:"pointsAtMembers,omitempty"`
 	// Holds is set if no attack succeeds. Improves is set if the run is no choice, but follows the remedy.
 	Holds    bool `json:"holds"`
 	Improves bool `json:"improves,omitempty"`
@@ -88,7 +96,10 @@ func Build(l *lessons.Lesson, text *markdown.Lesson) (*Page, error) {
 
 func buildRun(l *lessons.Lesson, text *markdown.Lesson, index int) (run *Run, err error) {
 	section := &text.Goals[index]
-	run = &Run{Title: section.Title, Hint: section.Hint, Improves: section.Improves}
+	run = &Run{
+		Title: section.Title, Hint: section.Hint, Improves: section.Improves,
+		FirstPrompt: section.FirstPrompt, WaitPrompt: section.WaitPrompt,
+	}
 	if run.Topics, err = raftplay.ParseTopics(slices.Concat(text.Figure, section.Topics)); err != nil {
 		return nil, err
 	}
@@ -113,7 +124,23 @@ func buildRun(l *lessons.Lesson, text *markdown.Lesson, index int) (run *Run, er
 	for _, c := range run.Views[0].View.Turn.Still().Cluster.Clients {
 		run.Cards = append(run.Cards, Card{c.Name, text.Cards[c.Name], section.Cards[c.Name]})
 	}
-	return run, nil
+	return run, run.pointAt(section.PointsAt)
+}
+
+// pointAt makes the figure point at the targets of a "point" line.
+func (run *Run) pointAt(targets []string) error {
+	for _, target := range targets {
+		isClient := slices.ContainsFunc(run.Cards, func(c Card) bool { return c.Name == target })
+		switch {
+		case target == "members":
+			run.PointsAtMembers = true
+		case isClient && run.PointsAtClient == "":
+			run.PointsAtClient = target
+		default:
+			return fmt.Errorf(`point: expected "members" or the name of one client, found %q`, target)
+		}
+	}
+	return nil
 }
 
 // addLevelViews adds the opening of a level, and checks its attack. For a dare, it also adds the steps of that attack.

@@ -20,6 +20,18 @@ export interface Run {
   why: string;
   /** Hint is a question that leads to an attack. */
   hint?: string;
+  /**
+   * FirstPrompt replaces the invitation to make the first move. WaitPrompt replaces a later one, while the learner
+   * can let time pass.
+   */
+  firstPrompt?: string;
+  waitPrompt?: string;
+  /**
+   * PointsAtClient names a client that the figure points at before the first move. With PointsAtMembers, it points at
+   * the members until the learner has made a move on one.
+   */
+  pointsAtClient?: string;
+  pointsAtMembers?: boolean;
   /** Holds is set if no attack succeeds. Improves is set if the run is no choice, but follows the remedy. */
   holds: boolean;
   improves?: boolean;

@@ -109,17 +109,17 @@ export function hintedMove({ hint, run }: Lesson): Move | undefined {
 }
 
 /** Whether the learner has yet to make any move on a member, in one of the lessons that teach the taps. */
-const isNewToMembers = ({ text, place }: Lesson) =>
-  text.number <= 3 && place.run === 0 && place.moves.every((id) => parseMove(id).client);
+const isNewToMembers = ({ run, place }: Lesson) =>
+  run.pointsAtMembers && place.moves.every((id) => parseMove(id).client);
 
 /** Returns the names of the things that a hint or a tip points at. */
 function pointedAt(lesson: Lesson, choices: Map<string, Move[]>): string[] {
-  const { view, place, text, isPlaying } = lesson;
+  const { view, place, run, isPlaying } = lesson;
   const hinted = hintedMove(lesson);
   if (isPlaying) return [];
   if (hinted) return [hinted.client || hinted.member];
   if (view.witness) return [view.witness];
-  if (text.number <= 2 && place.run === 0 && place.moves.length === 0) return ["Ann"];
+  if (run.pointsAtClient && place.moves.length === 0) return [run.pointsAtClient];
 
   // It points at all members, to give nothing away.
   const members = [...choices].filter(([name, [move]]) => move?.member === name && !move.client);

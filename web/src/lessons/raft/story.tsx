@@ -74,14 +74,13 @@ function Steps({ lesson }: { lesson: Lesson }) {
 }
 
 /** Returns the invitation to make a move. The first lessons also say how. */
-function promptOf({ text, place, run, view }: Lesson): string {
+function promptOf({ place, run, view }: Lesson): string {
   const isFirst = place.moves.length === 0;
-  if (place.run > 0) return "Your move.";
-  if (isFirst && text.number === 1) return "Your move. Tap Ann to begin.";
-  if (isFirst)
-    return `Your move: tap a ${text.number === 2 ? "server" : "member"} or a client. It can be done in ${run.script?.length}.`;
-  if (view.offers?.includes("wait") && text.number === 2)
-    return "Time stands still. Tap a server to make trouble.";
+  if (isFirst && (place.run === 0 || run.firstPrompt)) {
+    const prompt = run.firstPrompt ?? "Your move: tap a member or a client. It can be done in MOVES.";
+    return prompt.replace("MOVES", String(run.script?.length));
+  }
+  if (view.offers?.includes("wait") && run.waitPrompt) return run.waitPrompt;
   return "Your move.";
 }
 
