@@ -39,34 +39,36 @@ type nodeEngine struct {
 	out *bufio.Scanner
 }
 
+// call sends a line of JSON, and returns the response.
+func (n nodeEngine) call(t *testing.T, line string) string {
+	t.Helper()
+	if _, err := fmt.Fprintf(n.in, "%s\n", line); err != nil {
+		t.Fatalf("the engine under Node has exited: %v", err)
+	}
+	if !n.out.Scan() {
+		t.Fatalf("the engine under Node gave no response: %v", n.out.Err())
+	}
+	return n.out.Text()
+}
+
 func (n nodeEngine) do(t *testing.T, c protocol.Command) protocol.Frame {
 	t.Helper()
 	line, err := json.Marshal(c)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := fmt.Fprintf(n.in, "%s\n", line); err != nil {
-		t.Fatalf("the engine under Node has exited: %v", err)
-	}
-	if !n.out.Scan() {
-		t.Fatalf("the engine under Node gave no frame: %v", n.out.Err())
-	}
+	response := n.call(t, string(line))
 
 	var f protocol.Frame
-	if err := json.Unmarshal(n.out.Bytes(), &f); err != nil {
-		t.Fatalf("%v in %s", err, n.out.Text())
+	if err := json.Unmarshal([]byte(response), &f); err != nil {
+		t.Fatalf("%v in %s", err, response)
 	}
 	return f
 }
 
-// startNode builds the engine and starts it.
-func startNode(t *testing.T) nodeEngine {
+// buildEngine returns the path of a new, slimmed engine.
+func buildEngine(t *testing.T) string {
 	t.Helper()
-	path, err := exec.LookPath("node")
-	if err != nil {
-		t.Fatalf("the wasm build is tested under Node: install it (apt-get install nodejs): %v", err)
-	}
-
 	wasm := filepath.Join(t.TempDir(), "castaway.wasm")
 	build := exec.Command("../tools/scripts/for-wasm", "go", "build", "-o", wasm, ".")
 	if out, err := build.CombinedOutput(); err != nil {
@@ -77,6 +79,16 @@ func startNode(t *testing.T) nodeEngine {
 	if err != nil || (len(warning) > 0 && goruntime.IsKnown()) {
 		t.Fatalf("the engine is not slimmed: %v\n%s", err, warning)
 	}
+	return wasm
+}
+
+// startNode starts a service of the engine in the file wasm.
+func startNode(t *testing.T, wasm, service string) nodeEngine {
+	t.Helper()
+	path, err := exec.LookPath("node")
+	if err != nil {
+		t.Fatalf("the wasm build is tested under Node: install it (apt-get install nodejs): %v", err)
+	}
 
 	root, err := exec.Command("go", "env", "GOROOT").Output()
 	if err != nil {
@@ -84,7 +96,7 @@ func startNode(t *testing.T) nodeEngine {
 	}
 
 	glue := filepath.Join(strings.TrimSpace(string(root)), "lib", "wasm", "wasm_exec.js")
-	process := exec.Command(path, "testdata/driver.js", glue, wasm)
+	process := exec.Command(path, "testdata/driver.js", glue, wasm, service)
 	process.Stderr = os.Stderr
 	in, err := process.StdinPipe()
 	if err != nil {
@@ -116,9 +128,16 @@ func startNode(t *testing.T) nodeEngine {
 // seek.
 var thoroughExamples = []string{"calm", "cas-counter", "split-minority"}
 
+// The subtests share one build.
+func TestEngine(t *testing.T) {
+	wasm := buildEngine(t)
+	t.Run("same hash everywhere", func(t *testing.T) { testSameHashEverywhere(t, wasm) })
+	t.Run("malformed commands", func(t *testing.T) { testMalformedCommands(t, wasm) })
+}
+
 // A scenario has the same hash in scenario.Run, in a native session and in wasm, whatever path the playhead takes.
-func TestSameHashEverywhere(t *testing.T) {
-	engines := map[string]engine{runtime.GOARCH: nativeEngine{session.New()}, "wasm": startNode(t)}
+func testSameHashEverywhere(t *testing.T, wasm string) {
+	engines := map[string]engine{runtime.GOARCH: nativeEngine{session.New()}, "wasm": startNode(t, wasm, "lab")}
 	for name, text := range examples.All() {
 		t.Run(name, func(t *testing.T) {
 			if name != "split-minority" {
@@ -199,19 +218,22 @@ func seekTo(t *testing.T, e engine, to int64) protocol.Frame {
 	}
 }
 
-// Malformed commands yield a problem, and leave the engine usable.
-func TestMalformedCommands(t *testing.T) {
-	n := startNode(t)
-	for _, line := range []string{"", "{", "[]", `"open"`, `{"kind":7}`, `{"kind":"open","text":"\ud800"}`} {
-		if _, err := fmt.Fprintln(n.in, line); err != nil {
-			t.Fatal(err)
+// Malformed commands yield a problem, and leave each service usable.
+func testMalformedCommands(t *testing.T, wasm string) {
+	const open = `{"kind":"open","text":"castaway 1\nrun 1s\n"}`
+	for _, test := range []struct{ service, valid, want string }{
+		{"lab", open, `"members":[{`},
+		{"search", `{"bug":"local-leader-read","runs":1}`, `"runs":1`},
+		{"many-runs", open, `"outline":{`},
+	} {
+		n := startNode(t, wasm, test.service)
+		for _, line := range []string{"", "{", "[]", `"open"`, `{"kind":7}`, `{"kind":"open","text":"\ud800"}`} {
+			if got := n.call(t, line); !strings.Contains(got, `"problem":`) {
+				t.Errorf("%s: %q yields %s, want a problem", test.service, line, got)
+			}
 		}
-		var f protocol.Frame
-		if !n.out.Scan() || json.Unmarshal(n.out.Bytes(), &f) != nil || f.Problem == nil {
-			t.Errorf("%q yields %s, want a problem", line, n.out.Text())
+		if got := n.call(t, test.valid); !strings.Contains(got, test.want) || strings.Contains(got, `"problem":`) {
+			t.Errorf("%s: a valid command then yields %s, want %s", test.service, got, test.want)
 		}
-	}
-	if f := n.do(t, protocol.Command{Kind: protocol.CmdOpen, Text: "castaway 1\nrun 1s\n"}); f.Problem != nil {
-		t.Errorf("opening a scenario afterwards: %+v", f.Problem)
 	}
 }

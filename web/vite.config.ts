@@ -9,7 +9,7 @@ import { prerenderFrontPage } from "./build/prerender.ts";
 import { emitSubpages } from "./build/subpages.ts";
 
 const moduleBytes = Object.fromEntries([
-  ...["castaway", "search", "tasks", "terminal"].map((name) => [name, statSync(`engine/${name}.wasm`).size]),
+  ...["castaway", "tasks", "terminal"].map((name) => [name, statSync(`engine/${name}.wasm`).size]),
   ["node", statSync("../wasm/npm/modules/node.wasm").size],
 ]);
 

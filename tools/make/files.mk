@@ -13,7 +13,7 @@ PACKAGE_DEPENDENCIES := wasm/npm/node_modules/.package-lock.json
 # The engine: all that the site needs from Go. The go command knows best whether anything has changed, so it always
 # runs. A file is replaced only if its bytes differ, so that nothing after it is rebuilt needlessly.
 
-SITE_MODULES := $(patsubst %,web/engine/%.wasm,castaway search tasks terminal)
+SITE_MODULES := $(patsubst %,web/engine/%.wasm,castaway tasks terminal)
 STORE_MODULES := wasm/npm/modules/node.wasm wasm/npm/modules/go.js
 ENGINE := $(SITE_MODULES) $(STORE_MODULES) web/engine/wasm_exec.js web/engine/bugs web/engine/lessons
 SLIM := $(wildcard tools/slim/*.go) internal/goruntime/versions.txt
@@ -27,9 +27,9 @@ bin/slim: FORCE
 	$(Q)go build -o $@ ./tools/slim
 
 link-wasm: bin/slim
-	$(Q)tools/scripts/for-wasm go build -ldflags="-s -w -X '$(VERSION)'" -o bin/wasm/ ./wasm ./wasm/{search,tasks,terminal,node}
+	$(Q)tools/scripts/for-wasm go build -ldflags="-s -w -X '$(VERSION)'" -o bin/wasm/ ./wasm ./wasm/{tasks,terminal,node}
 
-$(patsubst %,bin/wasm/%.wasm,castaway search tasks terminal node): bin/wasm/%.wasm: link-wasm
+$(patsubst %,bin/wasm/%.wasm,castaway tasks terminal node): bin/wasm/%.wasm: link-wasm
 	@linked=bin/wasm/$(*:castaway=wasm); cmp -s $$linked $@ || cp $$linked $@
 
 $(SITE_MODULES): web/engine/%: bin/wasm/% $(SLIM) | web/engine/wasm_exec.js
@@ -54,7 +54,7 @@ web/engine/bugs: bin/wasm/castaway.wasm $(wildcard examples/bugs/* teach/interna
 	@touch $@
 
 # It waits for the bug pages, because two go commands at once would each compile the simulator.
-web/engine/lessons: bin/wasm/search.wasm bin/wasm/tasks.wasm $(wildcard teach/lessons/*.go teach/lessons/en/* teach/internal/*/*.go) \
+web/engine/lessons: bin/wasm/castaway.wasm bin/wasm/tasks.wasm $(wildcard teach/lessons/*.go teach/lessons/en/* teach/internal/*/*.go) \
 		$(wildcard teach/exercises/*.task examples/histories/puzzles/*) | web/engine/bugs
 	@echo "build $@"
 	$(Q)go run ./teach/internal/lessonsgen -pages $@

@@ -39,7 +39,7 @@ function addGoModules(platform, tags, ...programs) {
 }
 
 function addSite() {
-  addGoModules("js/wasm", "", "./wasm", "./wasm/search", "./wasm/tasks", "./wasm/terminal", "./wasm/node");
+  addGoModules("js/wasm", "", "./wasm", "./wasm/tasks", "./wasm/terminal", "./wasm/node");
   const { packages } = JSON.parse(read("web/package-lock.json"));
   for (const [path, { dev, devOptional, version }] of Object.entries(packages)) {
     if (path && !dev && !devOptional) addFiles(`${path.split("node_modules/").at(-1)} ${version}`, [join("web", path)]);

@@ -56,7 +56,7 @@ function singleFile() {
     `<script type="text/plain" id="inter-license">${text(join(dist, "inter-license.txt"))}</script>`,
     ...looks.map(([page, style]) => `<style data-page="${page}" media="not all">${style}</style>`),
     `<script type="text/plain" id="engine-worker">${worker}</script>`,
-    ...["castaway", "search", "tasks", "terminal", "node"].map((name) => `<script type="text/plain" id="${name}-wasm">${wasm(`${name}-`)}</script>`),
+    ...["castaway", "tasks", "terminal", "node"].map((name) => `<script type="text/plain" id="${name}-wasm">${wasm(`${name}-`)}</script>`),
     `<script type="module">${script}</script>`,
   ];
   return head.replace("</body>", () => `${parts.join("\n")}\n</body>`);

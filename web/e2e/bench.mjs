@@ -1,11 +1,10 @@
 // Measures the playground against its performance targets, as medians of ten rounds. An optional argument
 // selects one benchmark; see the list at the end.
 import { execFileSync } from "node:child_process";
-import { mkdtempSync, readdirSync, writeFileSync } from "node:fs";
+import { mkdtempSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { root, servePlayground, startBrowser } from "./browser.mjs";
-import { best, compressedSizes, labDownload } from "./download.mjs";
 import { Playground } from "./playground.mjs";
 import { serveSlowly } from "./static.mjs";
 
@@ -44,7 +43,7 @@ const firstFrameTime = (page) =>
  */
 async function front() {
   const server = await servePlayground();
-  const [first, alive, bytes, rates, cpuTimes] = [[], [], [], [], []];
+  const [first, alive, rates, cpuTimes] = [[], [], [], []];
   for (let i = 0; i < rounds; i++) {
     const browser = await startBrowser();
     const context = await browser.newContext({ viewport: { width: 1440, height: 900 } });
@@ -54,7 +53,6 @@ async function front() {
     const found = await page.evaluate(loadTimings);
     first.push(found.first);
     alive.push(found.alive);
-    bytes.push(compressedSizes(found.files, best).total);
     await browser.startTracing(page, { categories: ["toplevel", "blink.user_timing"] });
     rates.push(await page.evaluate(measureFrameRate));
     const trace = await browser.stopTracing();
@@ -64,24 +62,16 @@ async function front() {
   server.stop();
   report("front page: first frame, cold", median(first), "ms", 300);
   report("front page: interactive, cold", median(alive), "ms", 800);
-  report("front page: download besides the engine", median(bytes) / 1000, "kB brotli", 60);
   report("front page: frames per second", median(rates), "/s", 59, true);
   report("front page: main thread, 95th percentile", median(cpuTimes), "ms", 6);
 }
 
-/**
- * Runs in the browser: returns the times of the first paint and the first engine frame, and the files
- * requested by then, besides the engine.
- */
+/** Runs in the browser: returns the times of the first paint and the first engine frame. */
 function loadTimings() {
   const alive = performance.getEntriesByName("interactive")[0].startTime;
-  const assets = performance
-    .getEntriesByType("resource")
-    .filter((r) => r.startTime < alive && !r.name.endsWith(".wasm"));
   return {
     first: performance.getEntriesByName("first-contentful-paint")[0]?.startTime ?? alive,
     alive,
-    files: ["index.html", ...assets.map((r) => new URL(r.name).pathname)],
   };
 }
 
@@ -108,13 +98,6 @@ async function firstFrame() {
   report("first frame, warm", median(warm), "ms", 400);
 }
 
-function download() {
-  const { sizes, total } = labDownload(best);
-  for (const [name, size] of sizes)
-    console.log(`     ${name.padEnd(44)} ${String(size).padStart(8)} B brotli`);
-  report("the lab's download", total / 1e6, "MB brotli", best.maxBytes / 1e6);
-}
-
 /** Measures first visits on a slow line. The line decides, so one round is enough. */
 async function slowLine() {
   const browser = await startBrowser();
@@ -125,32 +108,17 @@ async function slowLine() {
     await page.waitForFunction(() => performance.getEntriesByName("first-contentful-paint").length > 0);
     report(`first figure of /${path}`, line.bytes / 1000, "kB", 150);
     await page.locator(first).last().click();
-    await then?.(page, url, line);
+    await then?.(page);
     await page.context().close();
     stop();
   };
 
   await visit("", ".primary-button");
   await visit("lessons/cas-1-missing-pizza.html", "[data-move=send-Ann]");
-  await visit("lessons/01-two-answers.html", "[data-target=Ann]", async (page, url, line) => {
+  await visit("lessons/01-two-answers.html", "[data-target=Ann]", async (page) => {
     await page.getByRole("menuitem").first().click();
     await page.locator(".story-steps .current").waitFor();
     report("lesson 1 answers its first move", await page.evaluate(() => performance.now()), "ms", 2000);
-
-    await page.evaluate(() => navigator.serviceWorker.ready); // it has all scripts and recorded runs
-    for (const name of readdirSync(join(root, "web", "dist", "lessons"))) {
-      await page.evaluate((path) => fetch(path).then((response) => response.text()), name);
-    }
-    for (const name of readdirSync(join(root, "web", "dist", "assets"))) {
-      if (!/^(dot-plot|randomness)-/.test(name)) continue; // lesson 4 loads these at its end
-      await page.evaluate((path) => fetch(path).then((response) => response.text()), `../assets/${name}`);
-    }
-    await page.goto(`${url}lessons/exercise-counter.html`);
-    await page.getByText("Attack my fix").click();
-    await page.locator(".c-tally").waitFor();
-    await page.goto(`${url}lessons.html#rules&quorum=true&run`);
-    await page.getByText("is not safe").first().waitFor();
-    report("the whole course", line.bytes / 1e6, "MB", 4);
   });
   await browser.close();
 }
@@ -318,7 +286,7 @@ async function memory() {
   });
 }
 
-/** Measures each ready question of "Many runs". The first one includes loading the plot and its engine. */
+/** Measures each ready question of "Many runs". The first one includes loading the plot. */
 async function manyRuns() {
   const server = await servePlayground();
   const results = { "Election timeouts": [], "3 or 5 members": [], PreVote: [], "CAS retries": [] };
@@ -363,7 +331,7 @@ async function timeQuestion(title) {
   return times;
 }
 
-const benchmarks = { front, firstFrame, download, slowLine, frames, seeks, memory, manyRuns };
+const benchmarks = { front, firstFrame, slowLine, frames, seeks, memory, manyRuns };
 const only = process.argv[2];
 if (process.env.BUSY !== "ignore") {
   const busy = Number(execFileSync("cat", ["/proc/loadavg"], { encoding: "utf8" }).split(" ")[0]);

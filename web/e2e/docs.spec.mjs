@@ -90,6 +90,7 @@ test("the lab's engine opens every scenario of the guides", async () => {
   const engine = join(root, "web", "engine");
   await import(join(engine, "wasm_exec.js"));
   const go = new Go();
+  go.argv.push("lab");
   const { instance } = await WebAssembly.instantiate(
     readFileSync(join(engine, "castaway.wasm")),
     go.importObject,

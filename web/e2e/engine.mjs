@@ -20,6 +20,7 @@ const module = await WebAssembly.compile(readFileSync(join(root, "web", "engine"
 
 async function start() {
   const go = new Go();
+  go.argv.push("lab");
   const instance = await WebAssembly.instantiate(module, go.importObject);
   go.run(instance);
   const castaway = globalThis.castaway;

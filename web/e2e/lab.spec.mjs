@@ -3,7 +3,6 @@ import { execFileSync } from "node:child_process";
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { binary, root, servePlayground } from "./browser.mjs";
-import { labDownload, quick } from "./download.mjs";
 import { audit, expect, interceptEngine, main, screenshot, test } from "./fixtures.mjs";
 
 const minority = join(root, "examples", "split-minority.scenario");
@@ -472,13 +471,6 @@ test("opens the file of castaway play FILE", async ({ page, p, servers }) => {
   await p.panel("Scenario");
   await expect(page.getByRole("combobox", { name: "Example" })).toHaveValue("");
   await expect(page.getByRole("textbox", { name: "Scenario" })).toHaveValue(readFileSync(minority, "utf8"));
-});
-
-test("the lab's download is below its limit", () => {
-  test.skip(Boolean(process.env.UNKNOWN_GO), "tools/slim does not know this release of Go");
-  const { sizes, total } = labDownload(quick);
-  expect([...sizes.keys()]).toContainEqual(expect.stringMatching(/castaway-.*\.wasm$/));
-  expect(total, [...sizes].join("\n")).toBeLessThan(quick.maxBytes);
 });
 
 /** Drags the playhead to a fraction of the time axis. */

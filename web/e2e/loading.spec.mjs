@@ -1,5 +1,16 @@
 // What a visitor with a slow line or an old browser gets.
+import { join } from "node:path";
+import { gzipSync } from "node:zlib";
+import { root } from "./browser.mjs";
 import { expect, test } from "./fixtures.mjs";
+import { makeMove } from "./level.mjs";
+import { serveStatic } from "./static.mjs";
+
+/**
+ * An alarm, a tenth above the measured size. Don't bend the code to stay below it: if a feature needs more, raise
+ * it, and give the reason in the commit.
+ */
+const maxVisitBytes = 3_400_000;
 
 test.use({ expectedErrors: /Failed to load resource/ });
 
@@ -27,6 +38,36 @@ for (const [path, first, then] of [
     await expect(page.getByRole("button", { name: then, exact: true }).first()).toBeEnabled();
   });
 }
+
+test.describe(() => {
+  test.use({ serviceWorkers: "allow", manualClock: false });
+
+  test("a visit downloads one engine, and stays below its limit", async ({ page, site, p, servers }) => {
+    test.skip(Boolean(process.env.UNKNOWN_GO), "tools/slim does not know this release of Go");
+    const files = new Map();
+    const server = await serveStatic(join(root, "web", "dist"), "/", (response, body) => {
+      files.set(response.req.url, body);
+      response.end(body);
+    });
+    servers.add(server);
+
+    await site.openFront(server.url);
+    await page.evaluate(() => navigator.serviceWorker.ready); // it has downloaded the other pages
+
+    // The lesson's file does not have the result of this move, so the engine must compute it.
+    await page.goto(`${server.url}lessons/02-lost-write.html`);
+    await makeMove(page, "crash S3");
+    await expect(page.locator(".story-steps .current")).toContainText("S3 crashes");
+
+    await p.open(`${server.url}lab.html`);
+
+    expect([...files.keys()].filter((name) => name.endsWith(".wasm"))).toHaveLength(1);
+    const sizes = [...files].map(([name, body]) => [name, gzipSync(body).length]);
+    const total = sizes.reduce((sum, [, size]) => sum + size, 0);
+    console.log(`the visit downloads ${total} bytes with gzip`);
+    expect(total, sizes.join("\n")).toBeLessThan(maxVisitBytes);
+  });
+});
 
 test("a download shows progress, and a move survives its failure", async ({ page }) => {
   const release = await hold(page, /\.wasm$/);

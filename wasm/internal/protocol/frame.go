@@ -591,7 +591,7 @@ type Completion struct {
 	Hint string `json:"hint"`
 }
 
-// SearchCommand makes the fuzzer's engine (wasm/search) inject a bug, and look for a run that exposes it. Repeating the
+// SearchCommand makes the engine's search service inject a bug, and look for a run that exposes it. Repeating the
 // command with the same bug continues the search.
 type SearchCommand struct {
 	// Play, if it is set, is executed instead, and leaves the search in progress alone.

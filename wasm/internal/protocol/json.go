@@ -9,15 +9,15 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/display"
 )
 
-// Marshal returns a response as JSON. It first replaces the nil slices in f by empty ones, because the TypeScript types
-// promise arrays where encoding/json would write null.
-func Marshal[R Frame | SearchState](f *R) []byte {
-	replaceNilSlices(reflect.ValueOf(f))
+// Marshal returns a response as JSON. It first replaces the nil slices in it by empty ones, because the TypeScript
+// types promise arrays where encoding/json would write null.
+func Marshal[R any](response *R) []byte {
+	replaceNilSlices(reflect.ValueOf(response))
 	var out bytes.Buffer
 	encoder := json.NewEncoder(&out)
 	encoder.SetEscapeHTML(false)
-	if err := encoder.Encode(f); err != nil {
-		panic(fmt.Sprintf("protocol: encoding a frame: %v", err))
+	if err := encoder.Encode(response); err != nil {
+		panic(fmt.Sprintf("protocol: encoding a response: %v", err))
 	}
 	return bytes.TrimSuffix(out.Bytes(), []byte("\n"))
 }

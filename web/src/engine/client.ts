@@ -1,4 +1,4 @@
-import { startWorker } from "./load";
+import { startService } from "./load";
 import type { WorkerMessage } from "./protocol";
 import type { Command, Frame } from "./types";
 
@@ -28,7 +28,7 @@ export class WorkerEngine<C = Command, R = Frame> {
   readonly #pending: { resolve: (response: R) => void; reject: (error: Error) => void }[] = [];
   #fatalError: Error | null = null;
 
-  constructor(worker = startWorker()) {
+  constructor(worker = startService("lab")) {
     this.#worker = worker;
     this.#worker.onmessage = (event: MessageEvent<WorkerMessage>) => this.#onMessage(event.data);
     this.#worker.onerror = (event) => this.#fail(event.message || "its worker could not be started");

@@ -1,6 +1,6 @@
 import { signal } from "@preact/signals";
 import wasm from "../../engine/castaway.wasm?url";
-import type { StartMessage } from "./protocol";
+import type { Service, StartMessage } from "./protocol";
 import { trustedScriptUrl } from "./trusted-types";
 import worker from "./worker.ts?worker&url";
 
@@ -93,10 +93,15 @@ async function compile(name: string, url: string, onProgress: (progress: number)
   return compiled;
 }
 
-/** Returns a new Web Worker that runs a module, by default the lab's. It accepts commands at once. */
-export function startWorker(module = loadModule("castaway", wasm)): Worker {
+/** Returns a new Web Worker that provides a service of the simulator. All services share one download. */
+export function startService(service: Service): Worker {
+  return startWorker(loadModule("castaway", wasm), [service]);
+}
+
+/** Returns a new Web Worker that runs a module. It accepts commands at once. */
+export function startWorker(module: Promise<WebAssembly.Module>, args: string[] = []): Worker {
   const created = newWorker();
-  void module.then((engine) => created.postMessage({ engine } satisfies StartMessage));
+  void module.then((engine) => created.postMessage({ engine, args } satisfies StartMessage));
   return created;
 }
 

@@ -178,7 +178,7 @@ export interface Frame {
 }
 
 /**
- * SearchCommand makes the fuzzer's engine (wasm/search) inject a bug, and look for a run that exposes it. Repeating the
+ * SearchCommand makes the engine's search service inject a bug, and look for a run that exposes it. Repeating the
  * command with the same bug continues the search.
  */
 export interface SearchCommand {

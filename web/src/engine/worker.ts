@@ -5,6 +5,7 @@ import type { StartMessage, WorkerMessage } from "./protocol";
 
 /** The Go runtime's WebAssembly loader, defined by wasm_exec.js. */
 interface Go {
+  argv: string[];
   importObject: WebAssembly.Imports;
   run(instance: WebAssembly.Instance): Promise<void>;
 }
@@ -24,17 +25,18 @@ function reportFatal(error: unknown): void {
   postToMainThread({ kind: "dead", reason: error instanceof Error ? error.message : String(error) });
 }
 
-let onModule: (module: WebAssembly.Module) => void;
+let onStart: (message: StartMessage) => void;
 
 /** Settles once the engine has started, or has failed to start. */
-const engineStarted = new Promise<WebAssembly.Module>((resolve) => {
-  onModule = resolve;
+const engineStarted = new Promise<StartMessage>((resolve) => {
+  onStart = resolve;
 }).then(start);
 engineStarted.catch(() => {}); // each command reports the error
 
-async function start(module: WebAssembly.Module): Promise<void> {
+async function start({ engine, args }: StartMessage): Promise<void> {
   const go = new scope.Go();
-  const instance = await WebAssembly.instantiate(module, go.importObject);
+  go.argv.push(...args);
+  const instance = await WebAssembly.instantiate(engine, go.importObject);
   go.run(instance).then(() => reportFatal("it ended unexpectedly"), reportFatal);
   if (!scope.castaway) throw new Error("the engine did not register globalThis.castaway");
 }
@@ -48,5 +50,5 @@ async function handleCommand(command: string): Promise<void> {
 
 addEventListener("message", ({ data }: MessageEvent<StartMessage | string>) => {
   if (typeof data === "string") handleCommand(data).catch(reportFatal);
-  else onModule(data.engine);
+  else onStart(data);
 });

@@ -1,7 +1,8 @@
 import { signal } from "@preact/signals";
+import { WorkerEngine } from "../../engine/client";
+import { startService } from "../../engine/load";
 import type { Command, Outline, Response, Run } from "../../engine/many-runs";
 import type { Row, Summary } from "../../engine/plot";
-import { newSearchEngine } from "../../engine/search";
 import type { Problem } from "../../engine/types";
 
 /** Each worker has a heap of its own, so more of them would need too much memory. */
@@ -10,7 +11,7 @@ const maxRunners = 6;
 /** The minimum time between two updates of the plot. */
 const updateIntervalMs = 150;
 
-const newEngine = () => newSearchEngine<{ experiment: Command }, Response>();
+const newEngine = () => new WorkerEngine<Command, Response>(startService("many-runs"));
 type Engine = ReturnType<typeof newEngine>;
 
 /**
@@ -69,7 +70,7 @@ export class Experiment {
 
   /** Executes a command, by default in the engine that has the results. It never rejects. */
   call(command: Command, engine = this.#collector): Promise<Response> {
-    return engine.call({ experiment: command }).catch((error: Error) => ({
+    return engine.call(command).catch((error: Error) => ({
       problem: { line: 0, column: 0, text: `the engine has stopped: ${error.message}` },
     }));
   }

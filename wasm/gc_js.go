@@ -1,5 +1,3 @@
-//go:build js && wasm
-
 package main
 
 import (
@@ -21,6 +19,13 @@ const (
 	// Go would first collect at 4 MiB.
 	maxGCPercent = 100 * minHeap / (4 << 20)
 )
+
+// collectRarely tunes the garbage collector for many short runs. Each allocates much and keeps little, so it would
+// otherwise spend most of its time collecting a tiny heap.
+func collectRarely() {
+	debug.SetGCPercent(800)
+	debug.SetMemoryLimit(256 << 20)
+}
 
 // gcSentinel is an unreachable object whose finalizer signals that a collection has finished.
 type gcSentinel struct{ _ [32]byte }
