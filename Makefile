@@ -57,15 +57,15 @@ play: ## Build the playground and serve it on loopback (ARGS: --port, --addr, --
 	@tools/scripts/steps "$(MAKE) -j2 engine" "$(MAKE) page"
 	$(Q)$(WEB) play -- $(ARGS)
 
-build: page ## Build bin/castaway, with the playground inside.
+build: $(EMBEDDED_SITE) ## Build bin/castaway, with the playground inside.
 	$(Q)go build -tags page -o bin/castaway ./cmd/castaway
 
-install: page ## Install castaway, with the playground inside, where go install puts programs (GOBIN: elsewhere).
+install: $(EMBEDDED_SITE) ## Install castaway, with the playground inside, where go install puts programs (GOBIN: elsewhere).
 	@echo "install $$(go list -f '{{.Target}}' ./cmd/castaway)"
 	$(Q)go install -tags page ./cmd/castaway
 	$(Q)target=$$(go list -f '{{.Target}}' ./cmd/castaway); mkdir -p "$$target-as" && ln -sf ../castaway "$$target-as/etcd"
 
-dist: page ## Write release archives and their checksums to bin/dist (PLATFORMS: for which).
+dist: $(EMBEDDED_SITE) ## Write release archives and their checksums to bin/dist (PLATFORMS: for which).
 	$(Q)tools/scripts/dist $(PLATFORMS)
 
 npm: $(ETCD_MODULE) ## Build the npm package, and pack it into bin.
@@ -118,7 +118,7 @@ bench: bench-$(or $(PART),go) ## Run benchmarks and summarize them with benchsta
 soak: soak-$(or $(PART),fuzz) ## Run a long test; by default, the fuzzer for ten minutes.
 
 clean: ## Remove build output, but keep installed tools and fuzz campaigns.
-	rm -rf bin/{bench,compat,dist,installed,newest,npm,site,slim,wasm,castaway*} web/dist web/dist-single $(ENGINE)
+	rm -rf bin/{bench,compat,dist,installed,newest,npm,site,slim,wasm,castaway*} web/dist{,-gzip,-single} $(ENGINE)
 	rm -rf wasm/npm/{dist,LICENSE,THIRD_PARTY_NOTICES.txt} $(ETCD_MODULE)
 
 # PART=help, or an unknown part.

@@ -62,6 +62,7 @@ require (
 ignore (
 	./bin
 	./web/dist
+	./web/dist-gzip
 	./web/dist-single
 	./web/node_modules
 	./web/shots

@@ -6,6 +6,6 @@ package web
 
 import "io/fs"
 
-// Page returns the files of the built playground, with index.html at the root.
+// Page returns the files of the built playground, each compressed with gzip: index.html.gz is at the root.
 // It reports false in a binary that was built without the "page" build tag.
 func Page() (fs.FS, bool) { return nil, false }

@@ -9,13 +9,13 @@ import (
 	"io/fs"
 )
 
-//go:embed all:dist
+//go:embed all:dist-gzip
 var dist embed.FS
 
-// Page returns the files of the built playground, with index.html at the root.
+// Page returns the files of the built playground, each compressed with gzip: index.html.gz is at the root.
 // It reports false in a binary that was built without the "page" build tag.
 func Page() (fs.FS, bool) {
-	page, err := fs.Sub(dist, "dist")
+	page, err := fs.Sub(dist, "dist-gzip")
 	if err != nil {
 		panic(err) // the name is a constant and valid
 	}

@@ -19,7 +19,7 @@ const root = "../.."
 
 // buildOutput lists the folders that make creates. They may be missing, or change while a test runs.
 var buildOutput = []string{
-	"bin", "web/dist", "web/dist-single", "web/engine", "web/node_modules", "web/shots",
+	"bin", "web/dist", "web/dist-gzip", "web/dist-single", "web/engine", "web/node_modules", "web/shots",
 	"wasm/npm/dist", "wasm/npm/modules", "wasm/npm/node_modules",
 }
 

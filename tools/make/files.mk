@@ -78,6 +78,16 @@ web/dist/index.html: $(WEB_DEPENDENCIES) $(ENGINE) $(DOCS) \
 	$(Q)node tools/scripts/notices.mjs site >web/dist/THIRD_PARTY_NOTICES.txt
 	@touch $@
 
+# The command embeds the site compressed, and serves it that way. The folder appears only when it is complete.
+EMBEDDED_SITE := web/dist-gzip
+
+$(EMBEDDED_SITE): web/dist/index.html
+	@echo "build $@"
+	$(Q)rm -rf $@ bin/$(@F)
+	$(Q)cp -R web/dist bin/$(@F)
+	$(Q)gzip -rn bin/$(@F)
+	$(Q)mv bin/$(@F) $@
+
 # The npm package. Most tests don't need the module of its entry castaway/test, which takes long to build. Their archive
 # may lack it, so only `make npm` copies that to the name of a release.
 

@@ -1,7 +1,7 @@
 // What a visitor with a slow line or an old browser gets.
 import { join } from "node:path";
 import { gzipSync } from "node:zlib";
-import { root } from "./browser.mjs";
+import { root, serveLikeMakePlay } from "./browser.mjs";
 import { expect, test } from "./fixtures.mjs";
 import { makeMove } from "./level.mjs";
 import { serveStatic } from "./static.mjs";
@@ -67,6 +67,14 @@ test.describe(() => {
     console.log(`the visit downloads ${total} bytes with gzip`);
     expect(total, sizes.join("\n")).toBeLessThan(maxVisitBytes);
   });
+});
+
+test("castaway play and make play compress the engine", async ({ page, site, baseURL, servers }) => {
+  for (const url of [baseURL, servers.add(await serveLikeMakePlay()).url]) {
+    const engine = page.waitForResponse(/\.wasm$/);
+    await site.openFront(url);
+    expect(await (await engine).headerValue("Content-Encoding"), url).toBe("gzip");
+  }
 });
 
 test("a download shows progress, and a move survives its failure", async ({ page }) => {

@@ -1,6 +1,8 @@
 package play
 
 import (
+	"bytes"
+	"compress/gzip"
 	"context"
 	"io"
 	"net"
@@ -18,9 +20,17 @@ import (
 var testAssets = fstest.MapFS{
 	"index.html":            {Data: []byte("<!doctype html>")},
 	"docs/index.html":       {Data: []byte("guides")},
-	"castaway.wasm":         {Data: []byte("\x00asm")},
+	"castaway.wasm.gz":      {Data: gzipped("\x00asm")},
 	"assets/index-1a2b.js":  {Data: []byte("void 0")},
 	"icons/castaway-32.png": {Data: []byte("\x89PNG")},
+}
+
+func gzipped(text string) []byte {
+	var out bytes.Buffer
+	w := gzip.NewWriter(&out)
+	_, _ = io.WriteString(w, text) // a buffer does not fail
+	_ = w.Close()
+	return out.Bytes()
 }
 
 func newTestSite(t *testing.T) http.Handler {
@@ -74,6 +84,24 @@ func TestSite(t *testing.T) {
 		}
 		if !strings.Contains(policy, want) {
 			t.Errorf("%s: policy %q", test.path, policy)
+		}
+	}
+}
+
+func TestSiteCompresses(t *testing.T) {
+	handler := newTestSite(t)
+	bodies := map[string][]byte{"": []byte("\x00asm"), "gzip": gzipped("\x00asm")}
+	for accepted, want := range map[string]string{
+		"gzip, deflate, br, zstd": "gzip", "br, GZIP; q=0.5": "gzip", "": "", "identity": "", "br, gzip;q=0.0": "",
+	} {
+		response := request(handler, "GET", "/castaway.wasm", "Accept-Encoding", accepted)
+		body, err := io.ReadAll(response.Body)
+		h := response.Header
+		if err != nil || h.Get("Content-Encoding") != want || !bytes.Equal(body, bodies[want]) {
+			t.Errorf("%q: got %q with %q (%v), want the encoding %q", accepted, body, h, err, want)
+		}
+		if h.Get("Content-Type") != "application/wasm" || h.Get("Vary") != "Accept-Encoding" {
+			t.Errorf("%q: the header is %q", accepted, h)
 		}
 	}
 }

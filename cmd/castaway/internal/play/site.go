@@ -2,21 +2,26 @@ package play
 
 import (
 	"bytes"
+	"cmp"
+	"compress/gzip"
 	"crypto/sha256"
 	"encoding/hex"
+	"io"
 	"io/fs"
+	"mime"
 	"net"
 	"net/http"
 	"net/netip"
 	"path"
+	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 )
 
-// contentTypes maps file extensions to MIME types. Package mime is not used, because its table differs between
-// machines.
+// contentTypes maps file extensions to MIME types. The table of package mime differs between machines.
 var contentTypes = map[string]string{
 	".css":         "text/css; charset=utf-8",
 	".gif":         "image/gif",
@@ -58,22 +63,48 @@ const pagePolicy = "frame-ancestors 'self' http://localhost:* http://127.0.0.1:*
 // runFile is the URL path at which `castaway play FILE` serves the scenario in FILE.
 const runFile = "run.scenario"
 
-// staticFile is a body with its ETag.
+// staticFile is a file of the site.
 type staticFile struct {
+	// etag is weak, because the two forms of the file share it.
 	etag string
-	body []byte
+	// gzipped is nil if the file has no compressed form.
+	gzipped []byte
+	plain   func() ([]byte, error)
 }
 
-func newStaticFile(body []byte) staticFile {
+func newStaticFile(body []byte, isGzipped bool) staticFile {
 	sum := sha256.Sum256(body)
-	return staticFile{`"` + hex.EncodeToString(sum[:16]) + `"`, body}
+	etag := `W/"` + hex.EncodeToString(sum[:16]) + `"`
+	if !isGzipped {
+		return staticFile{etag: etag, plain: func() ([]byte, error) { return body, nil }}
+	}
+
+	// Every browser accepts gzip, so most files are never decompressed.
+	decompress := func() ([]byte, error) {
+		r, err := gzip.NewReader(bytes.NewReader(body))
+		if err != nil {
+			return nil, err
+		}
+		return io.ReadAll(r)
+	}
+	return staticFile{etag: etag, gzipped: body, plain: sync.OnceValues(decompress)}
 }
 
-// staticSite serves files from memory, by URL path. It does not compress them, because its clients are local.
+// negotiate returns the form of the file that r accepts, and describes it in the response's header h.
+func (f staticFile) negotiate(r *http.Request, h http.Header) ([]byte, error) {
+	h.Set("Vary", "Accept-Encoding")
+	if f.gzipped == nil || !acceptsGzip(r) {
+		return f.plain()
+	}
+	h.Set("Content-Encoding", "gzip")
+	return f.gzipped, nil
+}
+
+// staticSite serves files from memory, by URL path.
 type staticSite map[string]staticFile
 
-// newSite returns a handler that serves the browser UI in assets. It also serves initialScenario, if not nil, for the
-// UI to open.
+// newSite returns a handler that serves the browser UI in assets, where NAME.gz stands for the file NAME. It also
+// serves initialScenario, if not nil, for the UI to open.
 func newSite(assets fs.FS, initialScenario *scenario.Scenario) (http.Handler, error) {
 	s := staticSite{}
 	err := fs.WalkDir(assets, ".", func(name string, entry fs.DirEntry, err error) error {
@@ -81,11 +112,12 @@ func newSite(assets fs.FS, initialScenario *scenario.Scenario) (http.Handler, er
 			return err
 		}
 		body, err := fs.ReadFile(assets, name)
-		s[name] = newStaticFile(body)
+		name, isGzipped := strings.CutSuffix(name, ".gz")
+		s[name] = newStaticFile(body, isGzipped)
 		return err
 	})
 	if initialScenario != nil {
-		s[runFile] = newStaticFile([]byte(initialScenario.String()))
+		s[runFile] = newStaticFile([]byte(initialScenario.String()), false)
 	}
 	return s, err
 }
@@ -109,16 +141,31 @@ func (s staticSite) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 
-	if contentType := contentTypes[path.Ext(name)]; contentType != "" {
-		h.Set("Content-Type", contentType)
+	body, err := file.negotiate(r, h)
+	if err != nil {
+		http.Error(w, "this file is damaged: build castaway again", http.StatusInternalServerError)
+		return
 	}
+
+	h.Set("Content-Type", cmp.Or(contentTypes[path.Ext(name)], "application/octet-stream"))
 	if path.Ext(name) == ".html" {
 		h.Set("Content-Security-Policy", pagePolicy)
 	}
 	h.Set("Cache-Control", cacheControl(name))
 	h.Set("ETag", file.etag)
 
-	http.ServeContent(w, r, name, time.Time{}, bytes.NewReader(file.body))
+	http.ServeContent(w, r, name, time.Time{}, bytes.NewReader(body))
+}
+
+// acceptsGzip reports whether the request lists gzip with a weight above 0 (RFC 9110, §12.5.3).
+func acceptsGzip(r *http.Request) bool {
+	for item := range strings.SplitSeq(r.Header.Get("Accept-Encoding"), ",") {
+		if coding, parameters, _ := mime.ParseMediaType(item); coding == "gzip" {
+			weight, _ := strconv.ParseFloat(cmp.Or(parameters["q"], "1"), 64)
+			return weight > 0
+		}
+	}
+	return false
 }
 
 // cacheControl returns the Cache-Control header of a file. Names in assets/ contain a hash
