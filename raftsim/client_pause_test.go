@@ -3,9 +3,6 @@ package raftsim_test
 import (
 	"testing"
 
-	"pgregory.net/rapid"
-
-	"github.com/castaway-kv/castaway/fuzz/generate"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
 	. "github.com/castaway-kv/castaway/raftsim"
@@ -79,39 +76,7 @@ func TestTimeoutDuringPause(t *testing.T) {
 	if resumed != 1 {
 		t.Errorf("%d operations were in flight", resumed)
 	}
-	checkHistory(t, w)
-}
-
-// Pauses of clients do not weaken any guarantee: operations are executed one after the other,
-// and in the end all have a response.
-func TestClientPausesWithFaults(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
-		rng := simtestutil.RapidRand(t)
-		c := generate.CrashConfig(rng)
-		for at := unit.Time(0); at < generate.FaultPeriod; at += unit.Time(1+rng("interval", 600)) * unit.Millisecond {
-			a := action.PauseClient{Client: c.Clients[rng("client", len(c.Clients))].Name, For: unit.Time(1+rng("pause", 1000)) * unit.Millisecond}
-			c.Schedule = append(c.Schedule, action.Scheduled{At: at, Action: a})
-		}
-
-		w := simtestutil.NewWorld(t, c)
-		half := unit.Time(rapid.Int64Range(0, int64(generate.FaultPeriod)).Draw(t, "half"))
-		w.RunUntil(half)
-		clone := w.Clone()
-		missing := "?"
-		for at := generate.FaultPeriod; at <= generate.FaultPeriod+60*unit.Second && missing != "" && w.Violation() == nil; at += unit.Second {
-			w.RunUntil(at)
-			missing = whyNotConverged(w)
-		}
-		if w.Violation() != nil || missing != "" {
-			t.Fatal(w.Violation(), missing)
-		}
-
-		clone.RunUntil(w.Now())
-		if clone.Hash() != w.Hash() {
-			t.Errorf("the clone of %d ns diverged", half)
-		}
-		checkHistory(t, w)
-	})
+	simtestutil.CheckHistory(t, w)
 }
 
 // Settle resumes paused clients, once. A client that does not exist can't be paused.

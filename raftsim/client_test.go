@@ -96,7 +96,7 @@ func TestOneTurnAtATime(t *testing.T) {
 			t.Fatalf("at %d: %d turns and %d timeouts are queued", w.Now(), turns, timeouts)
 		}
 	}
-	checkHistory(t, w)
+	simtestutil.CheckHistory(t, w)
 }
 
 // A request to a stopped member had no effect. If the member crashes after the request has

@@ -4,8 +4,6 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/castaway-kv/castaway/fuzz/generate"
-	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raft"
 	. "github.com/castaway-kv/castaway/raftsim"
@@ -93,20 +91,5 @@ func TestCorruptValueIsNoViolation(t *testing.T) {
 	w.RunUntil(3 * unit.Second)
 	if v := w.Violation(); v == nil || v.Property != "StateMachineSafety" {
 		t.Errorf("the difference without a fault: %v, want StateMachineSafety", v)
-	}
-}
-
-// Equal stores never raise the alarm, whatever else happens.
-func TestCorruptCheckWithFaults(t *testing.T) {
-	for seed := range uint64(100) {
-		c := generate.StressConfig(mix.NewSource(seed))
-		c.CorruptCheckTime = 20 * unit.Millisecond
-		w := runStress(t, c)
-		for _, id := range w.MemberIDs() {
-			if r := w.Replica(id); r != nil && len(r.Machine().Alarms()) > 0 {
-				t.Errorf("seed %d: %v", seed, r.Machine().Alarms())
-				break
-			}
-		}
 	}
 }

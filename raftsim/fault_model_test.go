@@ -4,8 +4,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/castaway-kv/castaway/fuzz/generate"
-	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/raft"
 	. "github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
@@ -76,7 +74,7 @@ func TestSilentLossIsTolerated(t *testing.T) {
 	if w.Violation() != nil || kinds[trace.Settled] != 1 || kinds[trace.FaultSkipped] > 0 {
 		t.Errorf("%v, %v", w.Violation(), kinds)
 	}
-	checkHistory(t, w)
+	simtestutil.CheckHistory(t, w)
 }
 
 // A cluster of one tolerates no silent loss, so the simulation undoes it.
@@ -85,7 +83,7 @@ func TestSilentLossIsUndone(t *testing.T) {
 	if w.Violation() != nil || kinds[trace.Settled] != 1 || kinds[trace.DataLossUndetected] > 0 {
 		t.Errorf("%v, %v", w.Violation(), kinds)
 	}
-	checkHistory(t, w)
+	simtestutil.CheckHistory(t, w)
 }
 
 // If the run permits faults beyond the model, the fault excuses later violations, and is named.
@@ -143,7 +141,7 @@ func TestDetectedLoss(t *testing.T) {
 	if w.Violation() != nil || lost.Index == 0 || leads || w.Member(2).Lost != (raft.Position{}) || w.Member(2).Last != w.Member(1).Last {
 		t.Errorf("%v; lost %v; S2 %v", w.Violation(), lost, w.Member(2).State)
 	}
-	checkHistory(t, w)
+	simtestutil.CheckHistory(t, w)
 }
 
 // A damaged snapshot is lost together with the log after it. The member recovers both.
@@ -155,7 +153,7 @@ func TestDamagedSnapshot(t *testing.T) {
 	if w.Violation() != nil || kinds[trace.DataLossDetected] != 1 || kinds[trace.SnapshotInstalled] != 1 || kinds[trace.Settled] != 1 {
 		t.Errorf("%v, %v", w.Violation(), kinds)
 	}
-	checkHistory(t, w)
+	simtestutil.CheckHistory(t, w)
 }
 
 // A leader does not send a damaged snapshot. It makes a new one.
@@ -176,7 +174,7 @@ func TestDamagedSnapshotIsNotServed(t *testing.T) {
 	if w.Violation() != nil || kinds[trace.SnapshotDamaged] == 0 || kinds[trace.SnapshotInstalled] == 0 || kinds[trace.Settled] != 1 {
 		t.Errorf("%v, %v", w.Violation(), kinds)
 	}
-	checkHistory(t, w)
+	simtestutil.CheckHistory(t, w)
 }
 
 // A member with an empty disk must not start again. It has lost its identity, and is replaced.
@@ -186,7 +184,7 @@ func TestWipedMember(t *testing.T) {
 	if w.Violation() != nil || kinds[trace.StartFailed] == 0 || kinds[trace.Settled] != 1 || !w.Member(2).Dead || !w.Member(2).Removed || !w.Member(4).Up {
 		t.Errorf("%v, %v", w.Violation(), kinds)
 	}
-	checkHistory(t, w)
+	simtestutil.CheckHistory(t, w)
 }
 
 // Members with failing disks stop, and restart when the disks work again.
@@ -216,46 +214,5 @@ func TestReadErrorPreventsStart(t *testing.T) {
 	}
 	if w.Violation() != nil || refusal == nil || !strings.Contains(refusal.Error(), "can't be read") || !w.Member(2).Up {
 		t.Errorf("%v, %v", w.Violation(), refusal)
-	}
-}
-
-// addDiskCopies adds CopyDisk and RevertDisk actions to a schedule.
-func addDiskCopies(rng mix.Source, c *Config) {
-	var list []action.Scheduled
-	for _, s := range c.Schedule {
-		member := action.Target(1 + rng("member", c.Members))
-		switch rng("copy", 5) {
-		case 0:
-			list = append(list, action.Scheduled{At: s.At, Action: action.CopyDisk{Member: member}})
-		case 1:
-			list = append(list, action.Scheduled{At: s.At, Action: action.RevertDisk{Member: member}}, action.Scheduled{At: s.At, Action: action.Restart{Member: member}})
-		}
-		list = append(list, s)
-	}
-	c.Schedule = list
-}
-
-// Reverting a member's disk to an old copy loses nothing that the cluster needs, even combined with other faults.
-func TestOldCopiesWithFaults(t *testing.T) {
-	seen := map[trace.Kind]int{}
-	for seed := range uint64(100) {
-		rng := mix.NewSource(seed)
-		c := generate.StressConfig(rng)
-		addDiskCopies(rng, &c)
-		w := simtestutil.NewWorld(t, c)
-		for w.Violation() == nil && w.Now() <= generate.FaultPeriod+generate.SettleTimeout && !w.HasFinishedSettling() {
-			w.Step()
-			for _, e := range w.Events() {
-				seen[e.Kind]++
-			}
-		}
-		if w.Violation() != nil {
-			t.Fatalf("seed %d: %v", seed, w.Violation())
-		}
-		checkHistory(t, w)
-	}
-
-	if seen[trace.DataLossUndetected] == 0 || seen[trace.FaultSkipped] == 0 {
-		t.Errorf("%d losses were tolerated and %d undone; want both", seen[trace.DataLossUndetected], seen[trace.FaultSkipped])
 	}
 }

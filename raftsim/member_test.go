@@ -74,7 +74,7 @@ func TestPause(t *testing.T) {
 	if w.Violation() != nil || kinds[trace.Settled] != 1 {
 		t.Errorf("%v, %v", w.Violation(), kinds)
 	}
-	checkHistory(t, w)
+	simtestutil.CheckHistory(t, w)
 }
 
 // With lease reads, a larger clock drift than configured is beyond the fault model: it is
@@ -153,6 +153,6 @@ func TestPauseDuringStall(t *testing.T) {
 		if w.Violation() != nil || kinds[trace.Settled] != 1 || (kinds[trace.ActionSkipped] == 0) != test.leads {
 			t.Errorf("%v, %v", w.Violation(), kinds)
 		}
-		checkHistory(t, w)
+		simtestutil.CheckHistory(t, w)
 	}
 }

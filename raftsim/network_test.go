@@ -133,7 +133,7 @@ func TestDuplicates(t *testing.T) {
 	if duplicated < 100 {
 		t.Errorf("%d messages were duplicated", duplicated)
 	}
-	checkHistory(t, w)
+	simtestutil.CheckHistory(t, w)
 }
 
 // On a link with a low bandwidth, larger messages take longer.
@@ -333,7 +333,7 @@ func TestPinnedChoices(t *testing.T) {
 	c.Choices, c.Benign = nil, true
 	d := c
 	d.Seed = 9
-	if hashAfter(t, c) != hashAfter(t, d) {
+	if simtestutil.HashAfter(t, c) != simtestutil.HashAfter(t, d) {
 		t.Error("a benign run depends on its seed")
 	}
 }

@@ -46,7 +46,7 @@ func runSettled(t *testing.T, c Config) (*World, string) {
 	if w.Violation() != nil || !end {
 		t.Fatalf("%v\n%s", w.Violation(), &lines)
 	}
-	checkHistory(t, w)
+	simtestutil.CheckHistory(t, w)
 	return w, lines.String()
 }
 

@@ -4,9 +4,6 @@ import (
 	"errors"
 	"testing"
 
-	"pgregory.net/rapid"
-
-	"github.com/castaway-kv/castaway/fuzz/generate"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/linearize/kvcheck"
@@ -43,7 +40,7 @@ func TestRetryRule(t *testing.T) {
 	if op := w.Record().Op(0); op.Outcome != linearize.Unknown || op.Retries != 0 || !op.Effect.Applied || op.Effect.ReappliedAt != 0 {
 		t.Errorf("a write without a response: %+v", op)
 	}
-	checkHistory(t, w)
+	simtestutil.CheckHistory(t, w)
 
 	c.Rules.Client.MayRetry = retryAlways
 	w = simtestutil.NewWorld(t, c)
@@ -88,34 +85,6 @@ func TestRetriesEnd(t *testing.T) {
 	}
 	if retried < 9 {
 		t.Errorf("%d retries", retried)
-	}
-}
-
-// Retries according to the rule are always safe.
-func TestRetriesWithFaults(t *testing.T) {
-	retries, lost := 0, 0
-	rapid.Check(t, func(t *rapid.T) {
-		c := generate.CrashConfig(simtestutil.RapidRand(t))
-		for i := range c.Clients {
-			c.Clients[i].Retries = 5
-		}
-
-		w := simtestutil.NewWorld(t, c)
-		w.RunUntil(generate.FaultPeriod + unit.Second)
-		if w.Violation() != nil {
-			t.Fatal(w.Violation())
-		}
-		checkHistory(t, w)
-
-		for i := range w.Record().NumOps() {
-			retries += w.Record().Op(i).Retries
-			if w.Record().Op(i).Effect.ReappliedAt != 0 {
-				lost++
-			}
-		}
-	})
-	if retries == 0 || lost != 0 {
-		t.Errorf("%d retries, %d operations applied twice", retries, lost)
 	}
 }
 

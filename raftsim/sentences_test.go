@@ -173,7 +173,7 @@ type sentenceChecker struct {
 // check verifies the sentence of e, an event of w's last step. If that gives a reason, some claim must cover it.
 func (c *sentenceChecker) check(t *testing.T, w *World, e trace.Event) {
 	text, ok := e.Sentence()
-	if !ok || e.Client != "" { // see checkEffects
+	if !ok || e.Client != "" { // see simtestutil.CheckEffects
 		return
 	}
 
@@ -242,7 +242,7 @@ func TestSentencesAreTrue(t *testing.T) {
 			w.RunUntil(end)
 		}
 		if w.Excuse() == "" { // the effects in an abandoned cluster are not recorded
-			checkEffects(t, w)
+			simtestutil.CheckEffects(t, w)
 		}
 	}
 

@@ -30,7 +30,7 @@ soak-mutants: ## The fuzzer and the tests against 100 mutants (ARGS: flags and p
 	go run ./tools/mutate -n $(call runs,100) $(ARGS)
 
 soak-go: ## The simulator, etcdtest and rafttest with thousands of seeds, the fuzz targets, and the race detector.
-	$(SOAK_TEST) ./raftsim -run '^TestStressSeeds$$' $(SEEDS)=$(call runs,20000)
+	$(SOAK_TEST) ./raftsim/internal/integration -run '^TestStressSeeds$$' $(SEEDS)=$(call runs,20000)
 	tools/scripts/same-hash $(call runs,1000) $(SEED)
 	$(SOAK_TEST) ./etcdtest/internal/programs -skip Guide -explore -castaway.max-schedules=$(call runs,1000)
 	$(SOAK_TEST) ./etcdtest/internal/programs $(SEEDS)=$(call runs,1000)

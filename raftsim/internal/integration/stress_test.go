@@ -1,4 +1,4 @@
-package raftsim_test
+package integration
 
 import (
 	"fmt"
@@ -23,7 +23,7 @@ import (
 )
 
 // runStress runs a configuration to its end, reports all failures and returns the world.
-func runStress(t testingT, c Config) *World {
+func runStress(t simtestutil.T, c Config) *World {
 	w := simtestutil.NewWorld(t, c)
 	settled := false
 	for next, ok := w.NextStepTime(); ok && next <= generate.FaultPeriod+generate.SettleTimeout && !settled; next, ok = w.NextStepTime() {
@@ -39,7 +39,7 @@ func runStress(t testingT, c Config) *World {
 		t.Fatal("the run ended before the cluster settled")
 	}
 	if kvcheck.Check(w.History(), linearize.Options{}).Result != linearize.Undecided {
-		checkHistory(t, w)
+		simtestutil.CheckHistory(t, w)
 	}
 	return w
 }
@@ -102,7 +102,7 @@ func TestStressClients(t *testing.T) {
 
 // runStressClients runs a configuration until it has settled, and compares it with a store that
 // applies the same entries.
-func runStressClients(t testingT, c Config) {
+func runStressClients(t simtestutil.T, c Config) {
 	w := simtestutil.NewWorld(t, c)
 	m := &referenceStore{machine: machine.New(machine.DefaultConfig(1))}
 	settled := false
@@ -124,7 +124,7 @@ func runStressClients(t testingT, c Config) {
 		w.Step()
 		m.observe(w)
 	}
-	checkEffects(t, w)
+	simtestutil.CheckEffects(t, w)
 	if v := check.Run(w); v.Result == linearize.Violation {
 		t.Errorf("%v", v)
 	}

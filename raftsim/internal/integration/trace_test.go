@@ -1,4 +1,4 @@
-package raftsim_test
+package integration
 
 import (
 	"fmt"
@@ -64,7 +64,7 @@ func TestGoldenTrace(t *testing.T) {
 	}
 
 	fmt.Fprintf(&lines, "%d events, hash %016x\n", w.Steps(), w.Hash())
-	checkHistory(t, w)
+	simtestutil.CheckHistory(t, w)
 	golden.Check(t, file, lines.String())
 }
 

@@ -1,7 +1,9 @@
-package raftsim_test
+package integration
 
 import (
 	"fmt"
+	"slices"
+	"strconv"
 	"testing"
 
 	"pgregory.net/rapid"
@@ -9,10 +11,13 @@ import (
 	"github.com/castaway-kv/castaway/fuzz/generate"
 	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raft"
 	. "github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/check"
 	"github.com/castaway-kv/castaway/raftsim/internal/simtestutil"
+	"github.com/castaway-kv/castaway/raftsim/record"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/replica"
 )
@@ -33,7 +38,7 @@ func TestFaultyRuns(t *testing.T) {
 		if missing != "" {
 			t.Errorf("%d s after the faults: %s", generate.SettleTimeout/unit.Second, missing)
 		}
-		checkHistory(t, w)
+		simtestutil.CheckHistory(t, w)
 	})
 }
 
@@ -47,7 +52,7 @@ func TestSlowNetwork(t *testing.T) {
 		if w.Violation() != nil {
 			t.Fatal(w.Violation())
 		}
-		checkHistory(t, w)
+		simtestutil.CheckHistory(t, w)
 	})
 }
 
@@ -117,7 +122,7 @@ func TestSeedMatters(t *testing.T) {
 	c := DefaultConfig(3)
 	d := c
 	d.Seed = 1
-	if hashAfter(t, c) == hashAfter(t, d) {
+	if simtestutil.HashAfter(t, c) == simtestutil.HashAfter(t, d) {
 		t.Error("two seeds give one run")
 	}
 }
@@ -274,4 +279,58 @@ func TestMessageName(t *testing.T) {
 	if name, ok := w.Inspector().MessageName(uint64(f.ID)); ok {
 		t.Errorf("%v was delivered but is still in flight", name)
 	}
+}
+
+// A run that is controlled by calls is equal to a run with the resulting schedule, even if the
+// world is cloned in between.
+func TestDoEqualsSchedule(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		rng := simtestutil.RapidRand(t)
+		c := generate.CrashConfig(rng)
+		c.Clients = append(c.Clients, Client{Name: "manual", Manual: true, Timeout: 300 * unit.Millisecond})
+		actions := append(slices.Clip(c.Schedule), action.Scheduled{Action: action.Reconfigure{Add: []action.Target{action.Target(c.Members + 1)}}})
+		c.Schedule = c.Schedule[:rng("scheduled", len(c.Schedule))]
+		w := simtestutil.NewWorld(t, c)
+		for range rapid.IntRange(1, 10).Draw(t, "calls") {
+			switch rng("call", 4) {
+			case 0, 1:
+				act := actions[rng("action", len(actions))].Action
+				if rng("cloned", 3) == 0 {
+					if err := w.Clone().Do(action.Heal{}); err != nil {
+						t.Fatal(err)
+					}
+				}
+				if err := w.Do(act); err != nil {
+					t.Fatalf("%v: %v", act, err)
+				}
+			case 2:
+				_, err := w.Send("manual", action.Leader, kv.PutRequest{Key: "k", Value: strconv.Itoa(w.Record().NumOps())})
+				if op := lastOp(w, "manual"); (err == nil) != (op.Outcome == linearize.Completed) {
+					t.Fatalf("%v, and it was %v", err, op.Outcome)
+				}
+			case 3:
+				w.Run(unit.Time(rng("run", 1000)) * unit.Millisecond)
+			}
+		}
+
+		w.Run(0) // Send can return between two steps with the same time
+		again := simtestutil.NewWorld(t, w.Config())
+		again.RunUntil(w.Now())
+		if again.Hash() != w.Hash() || again.Steps() != w.Steps() {
+			t.Fatalf("%d events, hash %x; by schedule %d, %x", w.Steps(), w.Hash(), again.Steps(), again.Hash())
+		}
+		if v := check.Run(w); v.Err() != nil {
+			t.Fatal(v)
+		}
+	})
+}
+
+// lastOp returns the last operation of a client.
+func lastOp(w *World, client string) (last record.Op) {
+	for i := range w.Record().NumOps() {
+		if op := w.Record().Op(i); op.Name == client {
+			last = op
+		}
+	}
+	return last
 }

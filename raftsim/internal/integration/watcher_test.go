@@ -1,4 +1,4 @@
-package raftsim_test
+package integration
 
 import (
 	"fmt"
@@ -93,7 +93,7 @@ func firstWatchedRevision(w *World, client int, x *action.Watch) kv.Revision {
 	return x.Start
 }
 
-func checkWatchers(t testingT, w *World) {
+func checkWatchers(t simtestutil.T, w *World) {
 	for i := range w.Config().Clients {
 		x := w.Config().Clients[i].Watch
 		if x == nil {

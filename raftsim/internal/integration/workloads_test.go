@@ -1,4 +1,4 @@
-package raftsim_test
+package integration
 
 import (
 	"fmt"
@@ -137,7 +137,7 @@ func TestElectionRuns(t *testing.T) {
 		}
 		overlapping += n
 		terms += w.Record().LockHolds().Len()
-		checkEffects(t, w)
+		simtestutil.CheckEffects(t, w)
 	})
 	if depth.Complete() && (overlapping == 0 || terms < 300) {
 		t.Errorf("%d terms, %d overlap", terms, overlapping)
@@ -157,7 +157,7 @@ func TestLeaseRuns(t *testing.T) {
 		if left, _ := w.CommittedStore().Range(kv.RangeRequest{Span: kv.Prefix("s/")}); left.Count != 0 {
 			t.Errorf("a minute after the last keep-alive there are %v", left.KVs)
 		}
-		checkEffects(t, w)
+		simtestutil.CheckEffects(t, w)
 
 		for i := range w.Record().NumOps() {
 			op := w.Record().Op(i)
@@ -198,7 +198,7 @@ func TestBankRun(t *testing.T) {
 		if missing != "" || w.Violation() != nil {
 			t.Fatal(missing, w.Violation())
 		}
-		checkHistory(t, w)
+		simtestutil.CheckHistory(t, w)
 		if err := bank.Check(w.History()); err != nil {
 			t.Error(err)
 		}
@@ -244,7 +244,7 @@ func TestMixedRuns(t *testing.T) {
 			w.Step()
 			m.observe(w)
 		}
-		checkEffects(t, w)
+		simtestutil.CheckEffects(t, w)
 
 		for i := range w.Record().NumOps() {
 			kinds[fmt.Sprintf("%T", w.Record().Op(i).Request)]++
@@ -263,7 +263,7 @@ func TestMixedRuns(t *testing.T) {
 
 // checkStreams checks all streams of a client against a store with the whole history. It
 // returns the number of streams that ended with a compaction.
-func checkStreams(t testingT, w *World, client int, store *mvcc.Store) (compactions int) {
+func checkStreams(t simtestutil.T, w *World, client int, store *mvcc.Store) (compactions int) {
 	x := w.Config().Clients[client].Watch
 	next := x.Start
 	responses := map[uint64][]watch.Response{}
@@ -290,7 +290,7 @@ func checkStreams(t testingT, w *World, client int, store *mvcc.Store) (compacti
 		}
 	}
 
-	if last := w.Inspector().Client(client).Member; !w.Safety().Config().IsMember(last) {
+	if last := w.Inspector().Client(client).Member; w.Member(last).Removed {
 		return compactions // the member was removed, and receives no new events
 	}
 	if rest := eventsOf(t, store, x, next, store.Revision()); len(rest) > 0 {
@@ -311,7 +311,7 @@ func lastRead(w *World, client int, logicalTime int64) (revision kv.Revision) {
 }
 
 // checkResponse checks a response and returns the next revision.
-func checkResponse(t testingT, r *watch.Response, x *action.Watch, next kv.Revision, store *mvcc.Store) kv.Revision {
+func checkResponse(t simtestutil.T, r *watch.Response, x *action.Watch, next kv.Revision, store *mvcc.Store) kv.Revision {
 	until := r.Revision
 	switch {
 	case r.Canceled: // a learner refuses a watch with the response that creates it
@@ -370,6 +370,6 @@ func TestPauseTheHolder(t *testing.T) {
 		if over := last.KVs[0].Value == staleValue; over == fenced || (len(stale) == 1) == fenced {
 			t.Errorf("fenced %v: in the end there is %q, stale writes: %v", fenced, last.KVs[0].Value, stale)
 		}
-		checkEffects(t, w)
+		simtestutil.CheckEffects(t, w)
 	}
 }

@@ -1,4 +1,4 @@
-package raftsim_test
+package integration
 
 import (
 	"fmt"
