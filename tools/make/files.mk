@@ -18,7 +18,7 @@ STORE_MODULES := wasm/npm/modules/node.wasm wasm/npm/modules/go.js
 ENGINE := $(SITE_MODULES) $(STORE_MODULES) web/engine/wasm_exec.js web/engine/bugs web/engine/lessons
 SLIM := $(wildcard tools/slim/*.go) internal/goruntime/versions.txt
 
-# The engine has the version that castaway version shows; to read it in the browser would cost 7 kB to download.
+# The engine has the version that castaway version shows. The other modules have none, so a commit leaves them unchanged.
 VERSION = github.com/castaway-kv/castaway/wasm/internal/session.Engine=$$(go version -m bin/slim | awk '$$1 == "mod" { print $$3 }')
 
 engine: $(WEB_DEPENDENCIES) $(ENGINE)
@@ -27,7 +27,8 @@ bin/slim: FORCE
 	$(Q)go build -o $@ ./tools/slim
 
 link-wasm: bin/slim
-	$(Q)tools/scripts/for-wasm go build -ldflags="-s -w -X '$(VERSION)'" -o bin/wasm/ ./wasm ./wasm/{tasks,terminal,node}
+	$(Q)tools/scripts/for-wasm go build -buildvcs=false -ldflags='-s -w' -ldflags="./wasm=-s -w -X '$(VERSION)'" \
+		-o bin/wasm/ ./wasm ./wasm/{tasks,terminal,node}
 
 $(patsubst %,bin/wasm/%.wasm,castaway tasks terminal node): bin/wasm/%.wasm: link-wasm
 	@linked=bin/wasm/$(*:castaway=wasm); cmp -s $$linked $@ || cp $$linked $@
@@ -71,8 +72,9 @@ web/src/lessons/texts.ts: teach/lessons/en $(wildcard teach/lessons/en/*.md teac
 SOURCE_PAGES := $(subst /dot-,/.,$(shell find web/dist/docs/source -name '*.html' 2>/dev/null))
 DOCS := $(shell find docs *.md) $(wildcard $(SOURCE_PAGES:web/dist/docs/source/%.html=%))
 
-web/dist/index.html: $(WEB_DEPENDENCIES) $(ENGINE) $(DOCS) \
-		$(shell find web/{*.html,vite.config.ts,tsconfig.json,public,src,build} wasm/npm/src examples teach kv/figure -type f ! -name '*.go')
+# Folders are prerequisites too, because they change when a file is deleted.
+web/dist/index.html: $(WEB_DEPENDENCIES) $(ENGINE) $(DOCS) tools/scripts/notices.mjs \
+		$(shell find web/{*.html,vite.config.ts,tsconfig.json,public,src,build} wasm/npm/src examples teach kv/figure ! -name '*.go')
 	@echo "build web/dist"
 	$(Q)$(WEB) build -- --logLevel warn
 	$(Q)node tools/scripts/notices.mjs site >web/dist/THIRD_PARTY_NOTICES.txt
@@ -102,6 +104,12 @@ $(TEST_ARCHIVE): $(STORE_MODULES) $(PACKAGE_DEPENDENCIES) FORCE
 	$(Q)cp LICENSE wasm/npm
 	$(Q)node tools/scripts/notices.mjs npm >wasm/npm/THIRD_PARTY_NOTICES.txt
 	$(Q)mkdir -p $(@D) && cd $(@D) && mv "$$(npm pack --silent "$(CURDIR)/wasm/npm")" $(@F)
+
+# The package's tests exchange data with the command. This copy has no site and no version, so it changes less often.
+TEST_COMMAND := bin/npm/castaway
+
+$(TEST_COMMAND): FORCE
+	$(Q)go build -buildvcs=false -ldflags='-s -w' -o $@ ./cmd/castaway
 
 # The tag omits gRPC's debug pages, whose templates would keep the linker from removing unused methods.
 $(ETCD_MODULE): bin/slim FORCE

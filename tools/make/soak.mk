@@ -57,7 +57,7 @@ soak-compat: ## Thousands of random programs on etcd, faults on three etcd proce
 	cd tools/compat && $(SOAK_TEST) ./etcdraft -v -run '^TestCampaigns$$' -seed $(SEED) -runs $(call runs,1000)
 	cd tools/compat && $(SOAK_TEST) ./libraries $(SEEDS)=$(call runs,2000)
 
-soak-npm: npm ## The npm package under 100 kills, in Firefox (FIREFOX: its path), and with five tools that it downloads.
+soak-npm: npm $(TEST_COMMAND) ## The npm package under 100 kills, in Firefox (FIREFOX: its path), and with five tools that it downloads.
 	KILLS=$(call runs,100) $(PACKAGE) test -- directory.test -t kills
 	$(WITH_BROWSER) RUNS=$(call runs,100) $(PACKAGE) test:browser -- kills
 	$(WITH_BROWSER) $(PACKAGE) test -- test/tools/

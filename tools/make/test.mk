@@ -17,6 +17,11 @@ GOFLAGS += -vet=off
 GO_TEST := RAPID_SEED=1 "$(CURDIR)/bin/tools/testreport" -timeout=30m $(if $(COMPLETE),-count=1)
 SHORT := $(if $(COMPLETE),,-short)
 
+# $(call unless_passed,INPUTS) COMMAND skips a part's quick tests if they have passed with the same files and folders.
+# The site is made from most folders, so its tests take the whole checkout as their input.
+unless_passed = $(if $(COMPLETE)$(ARGS),,node tools/scripts/unless-passed.mjs $(@:test-%=%) $(1) --)
+NPM_INPUTS := wasm/npm web/tsconfig.json docs/javascript $(TEST_ARCHIVE) $(TEST_COMMAND)
+
 test-all:
 	@tools/scripts/steps "$(MAKE) -j2 test-dependencies build" \
 		$(foreach part,$(PARTS),"$(MAKE) test PART=$(part)$(if $(COMPLETE), COMPLETE=1)")
@@ -34,18 +39,17 @@ test-go: bin/tools/testreport test-clients ## The Go packages (ARGS: for go test
 	$(Q)$(GO_TEST) $(SHORT) $(or $(ARGS),./...)
 
 test-web: page ## The playground's types and unit tests.
-	$(Q)$(WEB) typecheck
-	$(Q)$(WEB) test -- $(ARGS)
+	$(Q)$(call unless_passed,.) $(WEB) check -- $(ARGS)
 
-test-npm: $(if $(COMPLETE),npm,$(TEST_ARCHIVE)) ## The npm package in Node; with COMPLETE, also castaway/test and Chromium.
-	$(Q)$(PACKAGE) typecheck
-	$(Q)$(PACKAGE) test -- --exclude 'test/tools/**' $(if $(COMPLETE),,--exclude 'test/etcd/**') $(ARGS)
+test-npm: $(if $(COMPLETE),npm,$(TEST_ARCHIVE)) $(TEST_COMMAND) ## The npm package in Node; with COMPLETE, also castaway/test and Chromium.
+	$(Q)$(call unless_passed,$(NPM_INPUTS)) $(PACKAGE) check -- \
+		--exclude 'test/tools/**' $(if $(COMPLETE),,--exclude 'test/etcd/**') $(ARGS)
 ifdef COMPLETE
 	$(Q)$(WITH_BROWSER) $(PACKAGE) test:browser -- --exclude 'test/tour/**' $(if $(ARGS),--passWithNoTests $(ARGS))
 endif
 
 test-e2e: build $(if $(COMPLETE)$(ARGS),site) ## Each page's main path in Chromium; with COMPLETE, all (ARGS: for playwright test).
-	$(Q)$(WITH_BROWSER) $(WEB) e2e -- $(if $(COMPLETE)$(ARGS),$(ARGS),--grep @main)
+	$(Q)$(WITH_BROWSER) $(call unless_passed,. $(or $(CASTAWAY),bin/castaway)) $(WEB) e2e -- $(if $(COMPLETE)$(ARGS),$(ARGS),--grep @main)
 
 test-browsers: build site $(TEST_ARCHIVE) ## A tour of the pages and the store in Chromium, Firefox and WebKit.
 	@$(NEED) "testing in Firefox" firefox-esr

@@ -10,6 +10,9 @@ export const repository = fileURLToPath(new URL("../../../", import.meta.url));
 /** The archive for tests, in which castaway/test may lack its module. */
 export const testArchive = path.join(repository, "bin/npm/for-tests.tgz");
 
+/** The castaway command. make builds it, and so knows when the tests must run again. */
+export const command = path.join(repository, "bin/npm/castaway");
+
 /** The output of `make npm`. */
 export const releaseArchive = path.join(repository, `bin/castaway-${manifest.version}.tgz`);
 

@@ -1,11 +1,11 @@
 // An empty Node project in which the output of `npm pack` is installed.
-import { type ChildProcessWithoutNullStreams, execFileSync, spawn, spawnSync } from "node:child_process";
+import { type ChildProcessWithoutNullStreams, spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
-import { cpSync, existsSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { cpSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
 import { createInterface } from "node:readline";
-import { install, repository } from "../install.ts";
+import { command, install, repository } from "../install.ts";
 
 export class Project {
   readonly root = mkdtempSync(path.join(tmpdir(), "castaway-node-"));
@@ -14,14 +14,6 @@ export class Project {
   constructor(packages: string[], sources?: URL) {
     if (sources) cpSync(sources, this.root, { recursive: true });
     install(this.root, ...packages);
-  }
-
-  /** The path of the castaway command, which is built on the first use. */
-  get castaway(): string {
-    const program = this.path("castaway");
-    if (!existsSync(program))
-      execFileSync("go", ["build", "-ldflags=-w", "-o", program, "./cmd/castaway"], { cwd: repository });
-    return program;
   }
 
   /** Adds development dependencies of the package. Unlike an installation, that keeps the versions of its lock file. */
@@ -58,7 +50,7 @@ export class Project {
   /** Starts `castaway serve`, and returns functions that send it a request and stop it. */
   async serve(dir: string) {
     const flags = ["--data-dir", dir, "--listen-client-urls", "http://127.0.0.1:0"];
-    const server = this.start(this.castaway, "serve", ...flags);
+    const server = this.start(command, "serve", ...flags);
     const exited = once(server, "exit");
     let log = "";
     for await (const line of createInterface(server.stderr)) {
