@@ -10,17 +10,19 @@ permissions:
   contents: read
 
 jobs:
-  ci:
+  # Together, these jobs do what .ci/run does. A test in internal/sourcetest checks that they have each part once.
+  linux:
+    name: ${{ matrix.parts }}
     runs-on: ubuntu-24.04
-    timeout-minutes: 90 # with empty caches, two cores need 35 to 70
+    timeout-minutes: 60
     strategy:
       fail-fast: false
       matrix:
-        go: ["1.26", "1.27"] # the releases in internal/goruntime/versions.txt
-    # As root on Debian, .ci/run installs the programs that it needs. One test mounts a small file system and fills it,
+        parts: [lint command, go, web npm browsers, e2e compat, race platforms]
+    # As root on Debian, make installs the programs that it needs. One test mounts a small file system and fills it,
     # which needs privileges.
     container:
-      image: golang:${{ matrix.go }}-bookworm
+      image: golang:1.27-bookworm # the part platforms tests the other supported release
       options: --init --privileged --shm-size=1g
     steps:
       - uses: actions/checkout@v5
@@ -36,9 +38,9 @@ jobs:
             ~/.cache/go-build
             ~/.cache/golangci-lint
             ~/.npm
-          key: go${{ matrix.go }}-${{ hashFiles('**/go.sum', 'web/package-lock.json', 'wasm/npm/package-lock.json') }}
-          restore-keys: go${{ matrix.go }}-
-      - run: .ci/run
+          key: go1.27-${{ matrix.parts }}-${{ hashFiles('**/go.sum', 'web/package-lock.json', 'wasm/npm/package-lock.json') }}
+          restore-keys: go1.27-${{ matrix.parts }}-
+      - run: .ci/run ${{ matrix.parts }}
 
   macos:
     runs-on: macos-15

@@ -22,6 +22,7 @@ jobs:
           - part: fuzz
             args: --for 1h --out bin/campaign
           - part: vulncheck
+          - part: next-go
           - part: newest
             args: -timeout 1h # so that a hang prints its stacks before the job is killed
     steps:
@@ -32,6 +33,9 @@ jobs:
         with:
           go-version: "1.27"
           check-latest: true # govulncheck also checks the standard library
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 22
       # The ID is new each night, and stays the same if the job is run again.
       - run: make soak PART=${{ matrix.part }} ARGS="${{ matrix.args }}" SEED="$GITHUB_RUN_ID"
       - if: failure() && matrix.part == 'fuzz'

@@ -80,12 +80,19 @@ func TestPrivateFields(t *testing.T) {
 }
 
 func TestIsKnown(t *testing.T) {
+	t.Setenv("CASTAWAY_TRY_GO", "")
 	defer func(r string) { Release = r }(Release)
 	for release, want := range map[string]bool{"go1.26": true, "go1.27": true, "go1.2": false, "go1.99": false, "": false} {
 		Release = release
 		if IsKnown() != want {
 			t.Errorf("%q: want %t", release, want)
 		}
+	}
+
+	Release = "go1.99"
+	t.Setenv("CASTAWAY_TRY_GO", "1")
+	if !IsKnown() {
+		t.Error("CASTAWAY_TRY_GO has no effect")
 	}
 }
 

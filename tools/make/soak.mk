@@ -26,6 +26,12 @@ soak-newest: ## etcdtest with the newest releases of gRPC and clientv3 (ARGS: fl
 	GOWORK="$(CURDIR)/bin/newest/go.work" go list -m $(NEWEST)
 	GOWORK="$(CURDIR)/bin/newest/go.work" $(SOAK_TEST) ./etcdtest/... $(ARGS)
 
+# The list is sorted, and includes release candidates. Between those, it ends with the latest release.
+NEXT_GO = $$(go list -m -versions toolchain | awk '{ print $$NF }')
+
+soak-next-go: bin/tools/testreport ## The tests of Go's internals with the newest Go, also if that is a release candidate.
+	version=$(NEXT_GO); export CASTAWAY_TRY_GO=1; $(call test_toolchain,$$version)
+
 soak-mutants: ## The fuzzer and the tests against 100 mutants (ARGS: flags and packages; see go doc ./tools/mutate).
 	go run ./tools/mutate -n $(call runs,100) $(ARGS)
 

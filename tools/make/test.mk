@@ -82,12 +82,13 @@ test-race: bin/tools/testreport ## The quick tests of the concurrent packages, w
 test-platforms: bin/tools/testreport ## Equal hashes on 32 bits, arm64 and wasm, and the other supported Go, which it downloads.
 	$(Q)tools/scripts/same-hash 20
 	$(Q)tools/scripts/for-wasm go build -tags grpcnotrace ./server/...
-	$(Q)unset GOROOT COMPLETE; for version in $$(grep -vF "$(GO_RELEASE)." $(GO_VERSIONS)); do \
-		export GOTOOLCHAIN=$$version GODEBUG=tracebacklabels=1; \
-		go version && $(GO_TEST) -short $(DEPENDS_ON_RUNTIME) && $(GO_TEST) ./etcdtest -skip '^TestVerdicts$$' && \
-			COMPLETE=1 $(GO_TEST) ./etcdtest -run '^TestVerdicts$$' || exit; \
-	done
+	$(Q)for version in $$(grep -vF "$(GO_RELEASE)." $(GO_VERSIONS)); do $(call test_toolchain,$$version) || exit; done
 
-# Hashes, slim, stack traces, virtual time and net/http. The GODEBUG above is that of a module that declares go 1.27.
+# $(call test_toolchain,VERSION) runs the tests that depend on the release of Go: hashes, slim, stack traces, virtual
+# time and net/http. Its GODEBUG is that of a module that declares go 1.27.
+test_toolchain = unset GOROOT COMPLETE; export GOTOOLCHAIN=$(1) GODEBUG=tracebacklabels=1; go version && \
+	$(GO_TEST) -short $(DEPENDS_ON_RUNTIME) && \
+	$(GO_TEST) ./etcdtest -skip '^TestVerdicts$$' && \
+	COMPLETE=1 $(GO_TEST) ./etcdtest -run '^TestVerdicts$$'
 DEPENDS_ON_RUNTIME := ./examples ./wasm ./tools/slim ./internal/{goruntime,seedtest/gotest} ./server/api \
 	./rafttest/internal/{failure,locks,rafts,rafts/course,virtual}

@@ -54,6 +54,7 @@ func TestUnknownRelease(t *testing.T) {
 	module := buildTestProgram(t)
 	defer func(r string) { goruntime.Release = r }(goruntime.Release)
 	goruntime.Release = "go1.99"
+	t.Setenv("CASTAWAY_TRY_GO", "")
 	name := filepath.Join(t.TempDir(), "engine.wasm")
 	var log strings.Builder
 	if err := errors.Join(os.WriteFile(name, module, 0o600), run(name, name, &log)); err != nil {

@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/binary"
 	"errors"
 
@@ -23,8 +24,8 @@ const (
 )
 
 // moduleGoFunc is the offset of runtime.moduledata.gofunc, which epclntab follows. slim must be built by the same
-// release of Go as its input.
-var moduleGoFunc = map[string]int{"go1.26": 320, "go1.27": 344}[goruntime.Release]
+// release of Go as its input. A release candidate is tried with the newest known offset, that of Go 1.27.
+var moduleGoFunc = cmp.Or(map[string]int{"go1.26": 320}[goruntime.Release], 344)
 
 // funcData returns the part of m that holds the Go runtime's FUNCDATA, located through runtime.moduledata. table is
 // the address of the pclntab.
