@@ -20,10 +20,12 @@ func TestEveryDamage(t *testing.T) {
 		name        string
 		markerDelay time.Duration
 		closed      bool
+		hasSnapshot bool
 		// lossy means that the node crashed before it updated the sync marker.
 		lossy bool
 	}{
 		{name: "closed", markerDelay: time.Hour, closed: true},
+		{name: "closed with a snapshot", markerDelay: time.Hour, closed: true, hasSnapshot: true},
 		{name: "crashed", markerDelay: time.Millisecond},
 		{name: "crashed at once", markerDelay: time.Hour, lossy: true},
 	} {
@@ -32,6 +34,12 @@ func TestEveryDamage(t *testing.T) {
 			n := open(t, Config{Dir: dir, syncMarkerDelay: stop.markerDelay})
 			for _, key := range []string{"a", "b", "c"} {
 				put(t, n, key, "value")
+			}
+
+			if stop.hasSnapshot {
+				if err := n.Defragment(t.Context()); err != nil {
+					t.Fatal(err)
+				}
 			}
 			if stop.closed {
 				if err := n.Close(); err != nil {
@@ -42,7 +50,7 @@ func TestEveryDamage(t *testing.T) {
 			}
 
 			refused := 0
-			damageAll(t, dir, func(what string, truncated bool) {
+			damageAll(t, dir, stop.hasSnapshot, func(what string, truncated bool) {
 				switch r, err := Verify(dir); {
 				case errors.As(err, new(*DamagedError)):
 					refused++
@@ -99,12 +107,17 @@ func crashImage(t *testing.T, n *Node, noted bool) string {
 }
 
 // damageAll flips a bit of every byte of a directory, one after the other, and truncates each file at every byte.
-func damageAll(t *testing.T, dir string, check func(what string, truncated bool)) {
+func damageAll(t *testing.T, dir string, hasSnapshot bool, check func(what string, truncated bool)) {
 	t.Helper()
-	for _, pattern := range []string{"*.json", "log/*/*", "snapshot/*"} {
+	patterns := []string{"*.json", "log/*/*"}
+	if hasSnapshot {
+		patterns = append(patterns, "snapshot/*")
+	}
+
+	for _, pattern := range patterns {
 		paths, err := filepath.Glob(filepath.Join(dir, pattern))
-		if err != nil {
-			t.Fatal(err)
+		if err != nil || len(paths) == 0 {
+			t.Fatalf("no file matches %s: %v", pattern, err)
 		}
 
 		for _, file := range paths {

@@ -83,7 +83,7 @@ func TestRepairEveryDamage(t *testing.T) {
 			}
 
 			served, damages := map[int]int{}, 0
-			damageAll(t, n.config.Dir, func(what string, _ bool) {
+			damageAll(t, n.config.Dir, snapshotBytes > 0, func(what string, _ bool) {
 				if damages++; damages%depth.Count(7, 1) != 0 {
 					return
 				}
