@@ -183,5 +183,8 @@ func TestRunAndExploreAgree(t *testing.T) {
 			rt.Fatalf("%+v: none of %d schedules has %q (silent watch: %v)", p, search.Finished, causes, isSilent)
 		}
 	})
+	if distinct == 0 {
+		t.Error("no seed had a fault, so nothing was compared")
+	}
 	t.Log(distinct, "observations were compared")
 }

@@ -57,6 +57,10 @@ func TestPauses(t *testing.T) {
 			t.Fatalf("error %v, finding %v, faults %v; want only pauses in %s", err, run.Finding, run.Faults, function)
 		}
 
+		if !slices.ContainsFunc(run.Events, func(e *trace.Event) bool { return e.Kind == trace.Paused }) {
+			t.Errorf("no member was paused in %s", function)
+		}
+
 		ended := false
 		for _, e := range run.Events {
 			ended = ended || e.Kind == trace.AllFaultsEnded

@@ -56,6 +56,9 @@ func TestFindingsQuoteTheRun(t *testing.T) {
 		if err != nil || run.Finding == nil || run.Hash != plain.Hash {
 			t.Fatalf("%s: error %v, finding %v, hashes %s and %s", mistake, err, run.Finding, run.Hash, plain.Hash)
 		}
+		if len(run.Finding.Events) == 0 {
+			t.Errorf("%s: the finding quotes no event", mistake)
+		}
 		for _, f := range append(run.Deviations, run.Finding) {
 			for _, e := range f.Events {
 				if e.Request != nil {

@@ -552,15 +552,20 @@ func TestDefragmentErasesDeletedValues(t *testing.T) {
 		}
 	}
 
+	hasKeptKey := false
 	walkFiles(c.Dir, func(path string, info fs.FileInfo) {
 		data, err := os.ReadFile(path)
 		if err != nil && !info.IsDir() && !errors.Is(err, fs.ErrNotExist) {
 			t.Fatal(err)
 		}
+		hasKeptKey = hasKeptKey || bytes.Contains(data, []byte("kept"))
 		if bytes.Contains(data, []byte("a secret")) {
 			t.Errorf("%s still has the deleted value", path)
 		}
 	})
+	if !hasKeptKey {
+		t.Error("no file has the other key either, so the search proves nothing")
+	}
 
 	_ = n.Close()
 	if count(t, open(t, c), "kept") != 1 {

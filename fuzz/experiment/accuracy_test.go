@@ -189,6 +189,9 @@ func readVariants(t *testing.T, name string) []scenario.Variant {
 	if err != nil {
 		t.Fatal(err)
 	}
+	if len(variants) == 0 {
+		t.Fatalf("%s has no variants", name)
+	}
 	return variants
 }
 

@@ -20,21 +20,30 @@ func documentedPackages(t *testing.T, row string) (dirs []string) {
 	}
 
 	cell, _, _ = strings.Cut(cell, "\n")
-	return parsePage([]byte(cell)).codeSpans
+	dirs = parsePage([]byte(cell)).codeSpans
+	if len(dirs) == 0 {
+		t.Fatalf("docs/README.md has no package in the row %q", row)
+	}
+	return dirs
 }
 
 func TestGuidesImportOnlyStablePackages(t *testing.T) {
 	stable := documentedPackages(t, "used in guides")
 	importPath := regexp.MustCompile(`"` + module + `/([\w/]+)"`)
+	imports := 0
 	for _, name := range repositoryFiles(t) {
 		if path.Ext(name) != ".md" {
 			continue
 		}
 		for _, match := range importPath.FindAllStringSubmatch(read(t, name), -1) {
+			imports++
 			if !slices.Contains(stable, match[1]) {
 				t.Errorf("%s imports %s, which docs/README.md does not list as used in guides", name, match[1])
 			}
 		}
+	}
+	if imports == 0 {
+		t.Error("no guide imports a package")
 	}
 }
 

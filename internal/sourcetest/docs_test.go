@@ -148,17 +148,23 @@ func TestMentions(t *testing.T) {
 	docPath := regexp.MustCompile(`\bdocs/[\w/-]{2,}\.md`)
 	makePart := regexp.MustCompile(`\bmake\s(\w+)\sPART=([\w-]+)`)
 	files := repositoryFiles(t)
+	pages, parts := 0, 0
 	for _, name := range files {
 		source := read(t, name)
 		for _, mention := range docPath.FindAllString(source, -1) {
+			pages++
 			if !slices.Contains(files, mention) {
 				t.Errorf("%s mentions %s, which does not exist", name, mention)
 			}
 		}
 		for _, m := range makePart.FindAllStringSubmatch(source, -1) {
+			parts++
 			if m[2] != "help" && !slices.Contains(makeTargets(t, "tools/make/"+m[1]+".mk"), m[1]+"-"+m[2]) {
 				t.Errorf("%s mentions %q, which does not exist", name, m[0])
 			}
 		}
+	}
+	if pages == 0 || parts == 0 {
+		t.Errorf("found %d mentions of pages and %d of make parts, want some of each", pages, parts)
 	}
 }

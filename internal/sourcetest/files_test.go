@@ -40,6 +40,9 @@ func repositoryFiles(t *testing.T) (names []string) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	if !slices.Contains(names, "internal/sourcetest/doc.go") {
+		t.Fatalf("the %d files under %s don't include this package", len(names), root)
+	}
 	return names
 }
 

@@ -90,7 +90,11 @@ func TestRevisionsAgreeWithCompaction(t *testing.T) {
 				if v.Discarded == kept[fmt.Sprint(key.Key, v.Revision)] {
 					t.Errorf("compacted at %d: %s: %+v disagrees with the store", compacted, key.Key, v)
 				}
+				delete(kept, fmt.Sprint(key.Key, v.Revision))
 			}
+		}
+		if len(kept) > 0 {
+			t.Errorf("compacted at %d: the figure lacks the versions %v", compacted, kept)
 		}
 	}
 }

@@ -139,10 +139,12 @@ func TestRulesAreNeeded(t *testing.T) {
 	l := New(Config{MinTTL: 1, Rules: rules})
 	l.Promote(0, 0)
 	mustGrant(t, l, 0, 1, 10)
-	for id := range l.Expired(10 * time.Second) { // its revocation is in flight
-		if ttl, err := l.Renew(10*time.Second, id); err != nil || ttl != 10 {
-			t.Errorf("without MayRenew a lease about to be revoked is renewed: %d, %v", ttl, err)
-		}
+	expired := slices.Collect(l.Expired(10 * time.Second)) // its revocation is in flight
+	if len(expired) != 1 {
+		t.Fatalf("the leases %v have expired, want one", expired)
+	}
+	if ttl, err := l.Renew(10*time.Second, expired[0]); err != nil || ttl != 10 {
+		t.Errorf("without MayRenew a lease about to be revoked is renewed: %d, %v", ttl, err)
 	}
 }
 

@@ -213,10 +213,8 @@ func TestReadyAndClose(t *testing.T) {
 	}
 
 	h.Notify(f.apply(change{"k", "v"}))
-	for s := range h.takeReady {
-		if s != a || s.watchers.len() != 1 || len(readAll(s)) != 1 {
-			t.Errorf("stream %d", s.ID())
-		}
+	if got := ready(); !slices.Equal(got, []StreamID{1}) || a.watchers.len() != 1 || len(readAll(a)) != 1 {
+		t.Errorf("ready: %v, want only stream 1, with one watcher and one response", got)
 	}
 	if h.fanOut.index.len() != 1 {
 		t.Error("the closed stream's watcher is still looked for")

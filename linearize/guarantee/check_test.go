@@ -130,15 +130,19 @@ func TestValidRecordHolds(t *testing.T) {
 		}
 	}
 
-	for name, n := range checked {
-		if n == 0 {
+	for _, name := range Names() {
+		if checked[name] == 0 {
 			t.Errorf("nothing was checked: %s", name)
 		}
 	}
 }
 
 func TestEmptyRecordIsNotChecked(t *testing.T) {
-	for _, p := range Check(&Record{}) {
+	properties := Check(&Record{})
+	if len(properties) != len(Names()) {
+		t.Errorf("got %v, want a result for each of %v", properties, Names())
+	}
+	for _, p := range properties {
 		if p.Result != linearize.NotChecked || p.Reason == "" {
 			t.Errorf("%v", p)
 		}
@@ -375,7 +379,11 @@ func TestWatchEndedByCompaction(t *testing.T) {
 			From:    1,
 			Batches: []Batch{{Revision: test.progress, Progress: true}, {Compacted: 4}},
 		}
-		for _, p := range Check(&Record{Applied: applied, Watches: []Watch{watch}}) {
+		properties := Check(&Record{Applied: applied, Watches: []Watch{watch}})
+		if !slices.ContainsFunc(properties, func(p linearize.Property) bool { return p.Name == WatchIsComplete }) {
+			t.Fatalf("%v lacks %s", properties, WatchIsComplete)
+		}
+		for _, p := range properties {
 			if p.Name == WatchIsComplete && p.Result != test.want {
 				t.Errorf("after a progress notification of %d: %v", test.progress, p)
 			}

@@ -53,7 +53,11 @@ func TestDocumentedCounts(t *testing.T) {
 		}
 
 		text := strings.Join(strings.Fields(string(source)), " ")
-		for _, m := range count.FindAllStringSubmatch(text, -1) {
+		matches := count.FindAllStringSubmatch(text, -1)
+		if len(matches) == 0 && file != "README.md" { // the README need not give a number
+			t.Errorf("%s does not say how many bugs are known", file)
+		}
+		for _, m := range matches {
 			if m[1] != strconv.Itoa(total) || m[2] == "real " {
 				t.Errorf("%s says %q, but there are %d known bugs, of which %d were reported", file, m[0], total, same)
 			}

@@ -29,6 +29,7 @@ func runObserved(t *testing.T, text string, options Options) *Result {
 
 // The evidence of each known bug names the commits that an observer of the run has seen.
 func TestEvidenceOfKnownBugs(t *testing.T) {
+	compared := 0
 	for name, text := range examples.Bugs() {
 		commits := map[string]string{}
 		r := runObserved(t, text, Options{AfterStep: func(w *raftsim.World) {
@@ -51,6 +52,7 @@ func TestEvidenceOfKnownBugs(t *testing.T) {
 		}
 
 		for _, index := range evidence[1].Header {
+			compared++
 			got := ""
 			for _, row := range evidence[2].Rows {
 				if row[0] == index && row[2] != "-" {
@@ -61,6 +63,9 @@ func TestEvidenceOfKnownBugs(t *testing.T) {
 				t.Errorf("%s: index %s was committed %q, but the evidence is\n%v", name, index, commits[index], evidence)
 			}
 		}
+	}
+	if compared == 0 {
+		t.Error("no evidence shows an index of the log")
 	}
 }
 

@@ -30,13 +30,18 @@ func forEachLesson(t *testing.T, test func(t *testing.T, name string, runs []run
 	if err != nil {
 		t.Fatal(err)
 	}
+	levels := 0
 	for _, l := range all {
 		if runs := runsOf(t, l); runs != nil {
+			levels++
 			t.Run(l.Name, func(t *testing.T) {
 				t.Parallel()
 				test(t, l.Name, runs)
 			})
 		}
+	}
+	if levels == 0 {
+		t.Fatal("no lesson has a level")
 	}
 }
 
@@ -169,7 +174,11 @@ func TestShortestWins(t *testing.T) {
 func TestRemediesHold(t *testing.T) {
 	forEachLesson(t, func(t *testing.T, _ string, runs []run) {
 		rng := rand.New(rand.NewPCG(1, 1))
-		for _, r := range slices.DeleteFunc(runs, func(r run) bool { return r.Attack != nil }) {
+		remedies := slices.DeleteFunc(runs, func(r run) bool { return r.Attack != nil })
+		if len(remedies) == 0 {
+			t.Fatal("the lesson has no remedy")
+		}
+		for _, r := range remedies {
 			for range depth.Count(3, 40) {
 				moves, v := r.wander(t, rng, 1+rng.IntN(15))
 				if result := runLink(t, v.Link); !result.OK() {

@@ -24,6 +24,9 @@ func statements(t testing.TB, name string) (list []string) {
 			list = append(list, "rule "+strings.TrimSpace(line))
 		}
 	}
+	if len(list) == 0 {
+		t.Fatalf("%s has no rules", name)
+	}
 	return list
 }
 

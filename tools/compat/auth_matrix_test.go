@@ -213,6 +213,9 @@ func TestAuthMatrixIsComplete(t *testing.T) {
 
 	for _, p := range []process{startRealEtcd(t), startCastaway(t)} {
 		_, calls := metrics(t, p)
+		if len(calls) == 0 {
+			t.Fatal("the metrics name no method")
+		}
 		for series := range calls {
 			_, labels, _ := strings.Cut(series, `grpc_method="`)
 			method, _, _ := strings.Cut(labels, `"`)

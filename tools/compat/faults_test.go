@@ -368,6 +368,9 @@ func (p *prober) observeHTTP(name string, member int, path, pattern string) {
 			return err
 		}
 		parts := regexp.MustCompile("(?m)"+pattern).FindAllString(string(body), -1)
+		if len(parts) == 0 {
+			p.t.Errorf("%s nothing in %s matches %s, so only the status would be compared", name, path, pattern)
+		}
 		return fmt.Sprint(response.StatusCode, slices.Sorted(slices.Values(parts)))
 	})
 }

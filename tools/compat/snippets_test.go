@@ -26,6 +26,9 @@ func levels(t *testing.T) (tasks []*exercises.Task) {
 			tasks = append(tasks, task)
 		}
 	}
+	if len(tasks) == 0 {
+		t.Fatal("no task is a level")
+	}
 	return tasks
 }
 

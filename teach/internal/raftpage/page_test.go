@@ -36,6 +36,9 @@ func buildAll(t *testing.T) (names []string, pages []*Page) {
 			names, pages = append(names, l.Name), append(pages, p)
 		}
 	}
+	if len(pages) == 0 {
+		t.Fatal("no lesson has a page")
+	}
 	return names, pages
 }
 

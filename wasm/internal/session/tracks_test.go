@@ -123,7 +123,11 @@ func TestTracks(t *testing.T) {
 		t.Errorf("in small steps the tracks are\n%s\nwant\n%s", got, want)
 	}
 
-	for _, r := range s.builder.Tracks(0).Roles {
+	roles := s.builder.Tracks(0).Roles
+	if len(roles) == 0 {
+		t.Error("the tracks have no roles")
+	}
+	for _, r := range roles {
 		if r.Until != 0 && r.Until < r.From {
 			t.Errorf("%+v ends before it begins", r)
 		}

@@ -275,6 +275,9 @@ func TestEndFaultsStopsRandomFaults(t *testing.T) {
 					t.Errorf("%d faults before, %d after; status:\n%v", before, after, status)
 				}
 
+				if len(status.Members) == 0 {
+					t.Error("the status lists no members")
+				}
 				for _, m := range status.Members {
 					if m.State == "down" || m.State == "paused" || m.Isolated || status.Leader == "" {
 						t.Errorf("the cluster has not recovered:\n%v", status)

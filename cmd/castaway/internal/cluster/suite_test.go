@@ -55,7 +55,11 @@ func runSuite(ctx context.Context, t *testing.T, flags string, p program) (o sui
 		t.Error("an earlier report's file remains, or the report does not escape its text")
 	}
 
-	for _, link := range regexp.MustCompile(`href="([^#"]+)"`).FindAllStringSubmatch(o.html, -1) {
+	links := regexp.MustCompile(`href="([^#"]+)"`).FindAllStringSubmatch(o.html, -1)
+	if len(links) == 0 && status == cli.StatusFailed {
+		t.Error("the report of a failure links to no file")
+	}
+	for _, link := range links {
 		if _, err := os.Stat(filepath.Join(o.dir, link[1])); err != nil {
 			t.Errorf("the report has a dead link: %v", err)
 		}
