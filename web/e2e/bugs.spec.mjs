@@ -64,6 +64,7 @@ test("each kind of figure shows both runs on a phone, and passes axe", async ({ 
 const names = readdirSync(join(root, "web", "engine", "bugs")).map((file) => file.replace(".json", ""));
 
 test("bug pages pass axe, and have both rules on the first screen", async ({ page }) => {
+  expect(names).not.toEqual([]);
   for (const [i, name] of names.entries()) {
     await page.setViewportSize({ width: 1440, height: 900 });
     await page.emulateMedia({ colorScheme: i % 4 < 2 ? "light" : "dark" });

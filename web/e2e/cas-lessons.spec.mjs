@@ -11,6 +11,7 @@ test.use({ manualClock: false, contextOptions: { reducedMotion: "reduce" } });
 const levels = readdirSync(join(root, "teach", "exercises"))
   .filter((file) => /^cas-.*\.task$/.test(file))
   .map((file) => file.replace(".task", ""));
+expect(levels).not.toEqual([]);
 
 const button = (page, name) => page.getByRole("button", { name });
 const field = (page, name) => page.getByLabel(name, { exact: true });
@@ -92,6 +93,7 @@ for (const [device, width, height] of [
 
       await open(page, name);
       await press();
+      await expect(page.locator("[data-move]"), name).not.toHaveCount(0);
       await tapAtRandom(4);
       while (!(await button(page, "Find a fix").count()))
         await press(page.locator("[data-hinted]").or(button(page, /hint$/i)).or(next(page)).last());

@@ -98,11 +98,12 @@ test("the lab's engine opens every scenario of the guides", async () => {
   go.run(instance);
   const problemOf = (text) =>
     JSON.parse(globalThis.castaway(JSON.stringify({ kind: "openLink", text }))).problem;
+  const linksOf = (name) => read(name).match(/(?<=href="[./]+lab\.html)#s=[^"]+/g) ?? [];
 
   expect(problemOf("#s=2.AAAA")).toBeDefined();
+  expect(pages.flatMap(linksOf)).not.toEqual([]);
   for (const name of pages) {
-    const links = read(name).match(/(?<=href="[./]+lab\.html)#s=[^"]+/g) ?? [];
-    expect.soft(links.map(problemOf).filter(Boolean), name).toEqual([]);
+    expect.soft(linksOf(name).map(problemOf).filter(Boolean), name).toEqual([]);
   }
 });
 

@@ -50,6 +50,7 @@ test("front page: isolating three members stops progress but loses nothing", asy
   await site.openFront();
   for (const name of ["S1", "S2", "S3"]) await member(page, name).click();
   await runUntilStatus(site, "You have stopped them. A change needs 3 of the 5, and no 3 are connected.");
+  await expect(page.locator(counters)).toHaveCount(5);
   const max = Math.max(...(await page.locator(counters).allTextContents()).map(Number));
   await page.getByRole("button", { name: "Reconnect all" }).click();
   await runUntilStatus(site, "nothing was lost.");

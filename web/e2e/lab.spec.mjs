@@ -331,6 +331,7 @@ for (const [width, height] of [
     const controls = page.locator(
       ":is(main, footer) :is(a, button, input, select, textarea, summary, [tabindex]):visible",
     );
+    await expect(controls).not.toHaveCount(0);
     expect(await controls.count(), (await controls.allTextContents()).join()).toBeLessThanOrEqual(16);
     await expect(page.locator(".site-header [aria-current]")).toHaveText("Lab");
     await expect(page.locator("body")).toHaveCSS("font-family", /^Inter/);

@@ -29,6 +29,8 @@ async function expectClearLabelsUntil(site, isDone, arg) {
     arg,
   );
   expect(await site.page.evaluate(findUnclearLabels)).toEqual([]);
+  for (const labels of [".f-client text", ".f-member text"])
+    await expect(site.page.locator(`.figure ${labels}`)).not.toHaveCount(0);
 }
 
 /** Plays the lab's run up to a simulated time, and checks its labels. */

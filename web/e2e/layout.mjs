@@ -74,6 +74,7 @@ function findLayoutProblems() {
       if (!empty(part)) texts.push({ part, node });
     }
   }
+  if (texts.length === 0) found.push("the page shows no text");
   texts.forEach((a, i) => {
     for (const b of texts.slice(i + 1)) {
       // The lines of one text may be close.
@@ -98,6 +99,7 @@ export async function findFigureProblems(onScreen) {
     Math.min(a.right, b.right) - Math.max(a.left, b.left) > 0 &&
     Math.min(a.bottom, b.bottom) - Math.max(a.top, b.top) > 3;
 
+  if (onScreen && !document.querySelector(onScreen)) found.push(`nothing matches ${onScreen}`);
   for (const e of onScreen ? document.querySelectorAll(onScreen) : []) {
     if (!isInside(box(e), new DOMRect(0, 0, innerWidth, innerHeight)))
       found.push(`off the screen: ${e.textContent}`);
@@ -107,6 +109,7 @@ export async function findFigureProblems(onScreen) {
     e.checkVisibility({ visibilityProperty: true }),
   );
   const texts = [...svg.querySelectorAll("text")].filter((text) => text.textContent);
+  if (texts.length === 0) found.push("the figure has no labels");
   const shapes = [...svg.querySelectorAll("rect")];
   for (const [i, text] of texts.entries()) {
     // The button of a card is drawn on top of it.

@@ -14,6 +14,7 @@ const files = readdirSync(join(root, "teach", "lessons", "en"));
 const names = files.filter((file) => file.endsWith(".scenario")).map((file) => file.replace(".scenario", ""));
 
 const levels = names.filter((name) => pageOf(name).runs[0].level);
+expect(levels).not.toEqual([]);
 
 const button = (page, name) => page.getByRole("button", { name });
 const next = (page) => page.locator(".story-buttons .primary-button");
@@ -86,6 +87,7 @@ for (const [device, width, height] of [
     for (const name of levels) {
       await open(page, name);
       const things = page.locator("[data-target]");
+      await expect(things, name).not.toHaveCount(0);
       for (let tap = 0; tap < 8 && (await things.count()); tap++) {
         await (await pick(things)).click();
         if (await page.getByRole("menu").count()) {
@@ -253,6 +255,7 @@ test("the overview fits a sheet, and says if a link names no lesson", async ({ p
   const pages = readdirSync(join(root, "web", "dist", "lessons")).filter(
     (file) => !file.startsWith("exercise"),
   );
+  expect(pages).not.toEqual([]);
   await expect(page.locator(".lesson-groups ol a")).toHaveCount(pages.length);
   await audit(page, "the overview");
   const pdf = (await page.pdf({ format: "A4" })).toString("latin1");

@@ -153,8 +153,10 @@ export class Playground extends Site {
   /** Returns the elements of the cluster and of the space-time diagram, as text. */
   async stageMarkup() {
     await this.settled();
+    const figures = this.page.locator(".diagram, .space-time");
+    await expect(figures).not.toHaveCount(0);
     // The order of attributes depends on when each was last set.
-    return this.page.locator(".diagram, .space-time").evaluateAll((all) =>
+    return figures.evaluateAll((all) =>
       all
         .flatMap((figure) => [...figure.querySelectorAll("*")])
         .map((e) =>

@@ -107,6 +107,7 @@ for (const viewport of [
     await page.goto("lessons.html#rules");
     await expectOnScreen(submit);
     await screenshot(page, `rules-${viewport.width}`);
+    await expect(page.getByRole("textbox")).toHaveCount(10);
     for (const field of await page.getByRole("textbox").all()) {
       await field.focus();
       await expect(field).toHaveAccessibleDescription(/\w/);

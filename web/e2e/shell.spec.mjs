@@ -436,14 +436,16 @@ test("presenter: large text, stepping between marks, blank screen", async ({ pag
   await expect(page.locator(".blank")).toHaveCount(0);
 });
 
-/** The texts that are smaller than 24 pixels on the screen. */
+/** The texts that are smaller than 24 pixels on the screen, and the selectors that match no text. */
 function smallText(selectors) {
   const zoom = document.querySelector(".app").currentCSSZoom;
-  return selectors.flatMap((s) =>
-    [...document.querySelectorAll(s)]
-      .filter((e) => e.checkVisibility() && Number.parseFloat(getComputedStyle(e).fontSize) * zoom < 23.9)
-      .map((e) => `${s}: ${getComputedStyle(e).fontSize}`),
-  );
+  return selectors.flatMap((s) => {
+    const shown = [...document.querySelectorAll(s)].filter((e) => e.checkVisibility());
+    if (shown.length === 0) return [`${s}: not shown`];
+    return shown
+      .filter((e) => Number.parseFloat(getComputedStyle(e).fontSize) * zoom < 23.9)
+      .map((e) => `${s}: ${getComputedStyle(e).fontSize}`);
+  });
 }
 
 for (const scheme of ["light", "dark"]) {

@@ -75,7 +75,7 @@ test("the lab on every screen", async ({ page, p }) => {
     await p.member(1).click();
     await p.settled();
     await screenshot(page, "lab-phone-menu");
-    await expect(page.getByRole("menu")).toBeVisible();
+    await expect(page.getByRole("menuitem").first()).toBeVisible();
     for (const item of await page.getByRole("menuitem").all()) await item.click({ trial: true });
     await page.keyboard.press("Escape");
     await p.forEachTab(async (name) => {

@@ -467,8 +467,9 @@ async function expectReadable(page) {
       .last()
       .evaluate((svg) => {
         const frame = svg.getBoundingClientRect();
-        return [...svg.querySelectorAll("text")]
-          .filter((t) => t.textContent.trim() !== "")
+        const texts = [...svg.querySelectorAll("text")].filter((t) => t.textContent.trim() !== "");
+        if (texts.length === 0) return ["the figure has no text"];
+        return texts
           .filter((t) => {
             const box = t.getBoundingClientRect();
             const inside =
@@ -534,6 +535,8 @@ for (const [width, height] of [
       await p.playUntil(".member.leader", { speed: "1/5" });
       await p.playUntil(".log-table .logs-entry", { speed: "1/5" });
       await screenshot(page, `stage-${members}-of-${width}`);
+      await expect(page.locator(".f-track")).toHaveCount(members);
+      await expect(page.locator(".f-client")).not.toHaveCount(0);
       await expect.poll(() => countOverlaps(page), `${members} members`).toBe(0);
     }
   });

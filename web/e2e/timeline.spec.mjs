@@ -229,6 +229,8 @@ test("a reload keeps the branches, comparison, undo history, playhead and tabs",
   await p.press("ArrowLeft", 3);
   const before = await captureState();
   expect(before.branches.length).toBe(2);
+  expect(before.bars).not.toEqual([]);
+  expect(before.tabs).not.toEqual([]);
   await page.reload();
   await expect(page.locator(".diagram .member").first()).toBeVisible();
   await p.settled();

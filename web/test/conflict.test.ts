@@ -12,6 +12,7 @@ test("a bar ends before another begins only if its operation does", () => {
     [2e6, 0],
   ];
   const bars = placeBars(spans.map(([call, end]) => ({ call, return: end }) as Bar));
+  expect(bars).toHaveLength(spans.length);
   for (const a of bars) {
     expect(a.to === 100).toBe(a.unknown);
     for (const b of bars) expect(a.to <= b.from).toBe(!a.unknown && a.return < b.call);

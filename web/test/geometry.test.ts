@@ -47,6 +47,7 @@ describe.each(cases)("%d members on %d × %d", (count, width, height) => {
   });
 
   it("keeps clients on the stage, and off the members", () => {
+    expect(r.clients).not.toEqual([]);
     for (const client of r.clients) {
       expect(client.x > 0 && client.x < width && client.y > 0 && client.y < height).toBe(true);
       expect(memberAt(r, client)).toBe(0);

@@ -132,6 +132,7 @@ it.each([
             ],
       ),
     );
+    expect(links).not.toEqual([]);
     return links
       .filter(([from = "", to = ""]) => {
         const curve = router.route(from, to);

@@ -331,6 +331,7 @@ describe("space-time", () => {
     const young = lay({ ...frame, time: 20 * ms });
     expect(timeToY(young, 0)).toBe(young.top);
     expect(timeToY(young, 20 * ms)).toBeLessThan(young.bottom);
+    expect(timeTicks(young)).not.toEqual([]);
     expect(timeTicks(young).every((t) => t >= 0 && t <= 20 * ms)).toBe(true);
   });
 });

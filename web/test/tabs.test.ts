@@ -9,6 +9,7 @@ import { captureViewState, restoreViewState } from "../src/lab/state/view-state"
 describe("tabs", () => {
   it("are all documented as embeddable views", () => {
     const text = readFileSync(new URL("../../docs/learn/playground.md", import.meta.url), "utf8");
+    expect(embeddableViews).not.toEqual([]);
     expect(embeddableViews.filter((part) => !text.includes(`\`${part}\``))).toEqual([]);
   });
 
