@@ -111,17 +111,22 @@ func (w *World) maxSplitVotes(members []raft.ID) (n int) {
 // describeDisruptor says how member id, which runs outside of a connected majority, may keep it from settling. It
 // returns "" if Raft must prevent that.
 func (w *World) describeDisruptor(id raft.ID, majority []raft.ID) string {
-	o, t, name := &w.config.Options, &w.settle.tenure, raft.Name(id)
+	options, tenure, name := &w.config.Options, &w.settle.tenure, raft.Name(id)
 	reaches := func(other raft.ID) bool { return w.mayDeliver(id, other) }
+	if !slices.ContainsFunc(majority, reaches) {
+		return "" // the majority never hears from it, so it is as harmless as a crashed member
+	}
+
+	// Such a leader has no reliable connections to a quorum, but may get enough messages through to stay the leader.
+	isFaultyLeader := id == tenure.leader && !tenure.hasQuorum && safety.IsQuorum(tenure.connected, tenure.config)
 	switch {
-	case !slices.ContainsFunc(majority, reaches):
-	case id == t.leader && !t.hasQuorum && safety.IsQuorum(t.connected, t.config):
+	case isFaultyLeader:
 		return name + " leads in spite of its faults, and Raft does not replace a leader for being slow"
 	case !w.isMember(id):
-		if !o.Stickiness {
+		if !options.Stickiness {
 			return name + " still runs although it is no member, and can force elections without stickiness (§6)"
 		}
-	case !o.PreVote || !o.CheckQuorum || !o.Stickiness:
+	case !options.PreVote || !options.CheckQuorum || !options.Stickiness:
 		return name + " has faults but reaches the majority, which needs pre-vote, check-quorum and stickiness"
 	}
 	return ""
@@ -206,8 +211,18 @@ const minMessageSize = 1 << 10
 const maxHarmlessRate = 1000
 
 // isTimely reports whether the link from→to and the disks at its ends meet the timing requirement of §5.6.
+//
+// The paper only asks for broadcastTime ≪ electionTimeout. Here, a message takes up to messageDelay, and the largest
+// entry may occupy the link before it. Two waits must then fit into the shortest election timeout:
+//
+//   - A follower waits for the next heartbeat. At worst, one arrives at once, and the next, which is sent an interval
+//     later, is as slow as possible: interval + delay + transmission.
+//   - A candidate waits for a vote, which takes a request and a response: 2*delay + transmission.
+//
+// For example, with heartbeats every 50 ms, a timeout of 150 ms and unlimited bandwidth, the first allows a delay of
+// 100 ms, and the second only one of 75 ms.
 func (w *World) isTimely(from, to raft.ID) bool {
-	t, link := &w.config.Timing, w.network.Settings(from, to)
+	timing, link := &w.config.Timing, w.network.Settings(from, to)
 	delay := w.messageDelay(from, to)
 
 	// A fast clock shortens the election timeout, and a slow one delays the heartbeats.
@@ -215,14 +230,18 @@ func (w *World) isTimely(from, to raft.ID) bool {
 		rate := w.host(id).clock.Rate()
 		return unit.Time(min(max(rate, -rate), maxHarmlessRate))
 	}
-	timeout := t.Election.Min - t.Election.Min*(rateError(from)+rateError(to))/1_000_000
+	timeout := timing.Election.Min - timing.Election.Min*(rateError(from)+rateError(to))/1_000_000
 	if from == to {
-		return 2*delay <= timeout
+		return 2*delay <= timeout // there is no link, so only the disk counts
 	}
 
-	largest := network.TransmissionTime(link, int64(max(minMessageSize, w.largestEntry)))
-	carriesHeartbeats := network.TransmissionTime(link, minMessageSize) <= t.Heartbeat
-	return carriesHeartbeats && max(t.Heartbeat, delay)+delay+largest <= timeout
+	transmission := network.TransmissionTime(link, int64(max(minMessageSize, w.largestEntry)))
+	heartbeatGap := timing.Heartbeat + delay + transmission
+	roundTrip := 2*delay + transmission
+
+	// On a slower link, messages of that size would queue up even at one per heartbeat.
+	carriesHeartbeats := network.TransmissionTime(link, minMessageSize) <= timing.Heartbeat
+	return carriesHeartbeats && max(heartbeatGap, roundTrip) <= timeout
 }
 
 // messageDelay returns the longest latency of the link from→to, plus the longest sync at either end.
