@@ -61,6 +61,25 @@ func (p *prepared[S, I, O]) registerReason(core []int, opts linearize.Options) s
 }
 
 // refute returns why op can't have found what its response says, or "". all holds the operations on its register.
+//
+// A source of op is a write, or the initial value, that would explain its response. If op has no source, that is the
+// reason. Otherwise, refute looks for one other operation that rules out all sources, in one of three ways. In these
+// examples, the register starts as 0, and time runs to the right.
+//
+// Case 1: all sources had returned before other began, and other had returned before op began.
+//
+//	A: |-write 1-|  |-write 2 (other)-|
+//	B:                                   |-read 1 (op)-|
+//
+// Case 2: the only source may still be in flight, but it was seen before other took effect, and can't happen twice.
+//
+//	A: |-write 1------------------------------------------|
+//	B:   |-read 1-|  |-write 2 (other)-|  |-read 1 (op)-|
+//
+// Case 3: two swaps have replaced the same value, and no source can have restored it between them.
+//
+//	A: |-swap 0 to 1 (other)-|
+//	B:        |-swap 0 to 2 (op)-|
 func (op registerOp) refute(initial any, all []registerOp) string {
 	if !op.Reads && !op.Mismatch {
 		return ""
@@ -93,14 +112,13 @@ func (op registerOp) refute(initial any, all []registerOp) string {
 
 		var reason string
 		switch {
-		case missed && writtenBy < other.call: // every source of the value precedes other
+		case missed && writtenBy < other.call: // case 1
 			reason = fmt.Sprintf("%s before %s %s, yet %s, and nobody can have written %s in between",
 				other.formatPast(), op.client, asked, claim, needed)
-		case missed && hasOneSource && (seenBy < other.call || other.replaces(op.Read)):
-			// The source may still be in flight, but somebody has seen its effect before other took effect.
+		case missed && hasOneSource && (seenBy < other.call || other.replaces(op.Read)): // case 2
 			reason = fmt.Sprintf("%s before %s %s, yet %s, and the only write that could bring %s back had "+
 				"already been seen", other.formatPast(), op.client, asked, claim, value)
-		case rival && (hasOneSource || writtenBy < min(op.call, other.call)): // no source fits between the two
+		case rival && (hasOneSource || writtenBy < min(op.call, other.call)): // case 3
 			reason = fmt.Sprintf("%v and %v both succeeded, but whichever went second can't have found %s",
 				other, op, value)
 		default:
