@@ -36,11 +36,15 @@ func (r *runner) needsSameProcess(children []*result) bool {
 	return true
 }
 
-// rehearse ends the test unless a child survives all runs in one process. A crash or a hang in this one would end all
-// other tests too. If no child gets as far as the runs, a panic of the program still does that, as in any test.
+// rehearse tries all runs in a single child process, before the parent process repeats them itself. In the parent, a
+// crash or a hang would also end all other tests of the package. So if the child crashes or hangs, rehearse ends only
+// the current test, without a verdict. A child whose test merely fails has survived.
+//
+// The rehearsal proves nothing if the child's test fails before it reaches the runs, for example because the parent
+// holds a port that it needs. A panic of the program then ends the parent, as it would in any Go test.
 func (r *runner) rehearse() {
 	r.t.Helper()
-	ctx, cancel := r.withShareOfTime(0.5) // the same work follows here
+	ctx, cancel := r.withShareOfTime(0.5) // the parent needs the other half for the same runs
 	defer cancel()
 
 	t := task{Call: r.call, Rehearses: true}

@@ -38,6 +38,9 @@ func (r *runner) scenarioBeforeCrash(x *result) string {
 		return ""
 	}
 
+	// The crash may come at the same virtual time as the last step, so a timer for that time could fire too late. One
+	// nanosecond earlier is the latest safe time: the clock advances only when the timer's function has returned or is
+	// waiting, like all other goroutines.
 	t := x.task
 	t.SaveAt = x.steps[len(x.steps)-1].At - time.Nanosecond
 	if again := r.spawn(t, x.Selection()); again.recordedSteps().String() == x.recordedSteps().String() {
