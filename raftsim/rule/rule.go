@@ -81,11 +81,20 @@ const (
 // followerVariables returns the given variables, and then those of a follower that has appended a message's entries.
 // The last two are prevLogIndex and len(entries), whose sum is lastNewIndex.
 func followerVariables(first ...string) []Variable {
-	variables := numbers(append(first, lastNewIndex, myLastIndex+" lastLogIndex", prevLogIndex, numEntries)...)
-	lastNewAt := len(first)
-	prevAt := lastNewAt + 2
+	variables := numbers(first...)
+	add := func(names string) (index int) {
+		variables = append(variables, variable(Number, names))
+		return len(variables) - 1
+	}
+
+	lastNewAt := add(lastNewIndex)
+	add(myLastIndex + " lastLogIndex")
+	prevAt := add(prevLogIndex)
+	numEntriesAt := add(numEntries)
+
+	// These two only let a student write lastNewIndex as code often does: prevLogIndex + len(entries).
 	variables[prevAt].isAuxiliary = true
-	variables[prevAt+1].derive = func(a Arguments) int64 { return a[lastNewAt] - a[prevAt] }
+	variables[numEntriesAt].derive = func(a Arguments) int64 { return a[lastNewAt] - a[prevAt] }
 	return variables
 }
 
