@@ -178,9 +178,15 @@ func (s *schedule) moodOf(client int) (mood Mood, caption string) {
 	}
 }
 
-// drawRows returns a client's requests, with the outcomes since its program last jumped back before them.
+// drawRows returns a row for each request in a client's program, with its outcome in the latest attempt.
+//
+// For example, a client reads n, sends a transaction, and starts over if that fails. After a failure, the first row
+// offers the read again, in place of its old outcome, and the second still shows the failure. Sending the read begins
+// a new attempt: the first row shows the new value, and the outcomes of all rows below it are cleared.
 func (s *schedule) drawRows(client int) (rows []Row) {
 	c := &s.state.Task.Clients[client]
+
+	// sent has the step in which each statement sent its request. The arrival of a delayed request is no new attempt.
 	sent := make([]*interleave.Step, len(c.Program))
 	for _, step := range s.steps {
 		if step.Move.Client == client && step.Statement >= 0 && step.Move.Kind != move.Arrive {

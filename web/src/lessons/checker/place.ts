@@ -40,13 +40,22 @@ export const clampToBar = (op: PuzzleOp, time: number) =>
 
 export type Dot = Effect & { time: number };
 
+/**
+ * How long a client appears to wait before its timeout, on the time axis from 0 to 100. Its bar continues to 100,
+ * because the operation may take effect later. checker.css draws the wait as the first 28% of that bar, which is
+ * about the same for an operation that starts early.
+ */
+const timeoutWait = 28;
+
 /** Returns the dots from left to right, with what happens in that order. */
 export function dotsOf({ ops, orders }: Puzzle, moves: Move[]): Dot[] {
   const moved = new Map(moves);
   // A dot starts in the middle of the time for which its client has waited.
-  const start = (op: PuzzleOp) => (op.unknown ? op.from + 14 : (op.from + op.to) / 2);
+  const start = (op: PuzzleOp) => (op.unknown ? op.from + timeoutWait / 2 : (op.from + op.to) / 2);
   const times = ops.map((op, i) => clampToBar(op, moved.get(i) ?? start(op)));
 
+  // The page has no model of the store. Instead, the puzzle lists each order that real time allows, with its effects.
+  // Dots stay on their bars, so their times ascend in one of these orders. If dots tie, the first such order counts.
   const candidates = orders.map((order) =>
     order.map((effect) => ({ ...effect, time: times[effect.op] ?? 0 })),
   );

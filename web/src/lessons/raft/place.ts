@@ -113,6 +113,12 @@ export function formatPlace(place: Place): string {
 /**
  * Reads what formatPlace has written, perhaps for another version of the lesson. Anything else is the opening. Only
  * the engine can tell whether a level knows the moves.
+ *
+ * A place is valid if its source is known, its run exists, and both of these hold:
+ * - The phase fits the run. Any rule can be run, but only one that fails leads to the choice of a fix, and only one
+ *   that holds is named.
+ * - The page can show the moves. A level leaves them to the engine. A recording can only be watched, and must have a
+ *   view for exactly these moves.
  */
 export function parsePlace(page: Page, params: URLSearchParams): Place {
   const [phase, index] = [params.get("phase"), Number(params.get("run"))];
@@ -123,7 +129,8 @@ export function parsePlace(page: Page, params: URLSearchParams): Place {
     source === "show" && run?.views.some((known) => String(known.moves ?? "") === String(moves));
   const fitsPhase =
     phase === "run" || (phase === "choose" && !run?.holds) || (phase === "named" && run?.holds);
-  if (!source || !fitsPhase || !(run?.level || isRecorded)) return openingOf(page);
+  const canShowMoves = run?.level || isRecorded;
+  if (!source || !fitsPhase || !canShowMoves) return openingOf(page);
 
   const tried = [...(params.get("tried") ?? "")].map(Number).filter((i) => page.runs[i]?.holds === false);
   const attack = parseMoves(params.get("attack"));
