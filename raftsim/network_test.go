@@ -1,6 +1,7 @@
 package raftsim_test
 
 import (
+	"slices"
 	"testing"
 
 	"github.com/castaway-kv/castaway/raft"
@@ -321,13 +322,8 @@ func TestPinnedChoices(t *testing.T) {
 	n := first[20]
 	dropped = random.Key{Purpose: random.Drop, Kind: n.Kind, From: uint16(n.From), To: uint16(n.To), Term: uint64(n.Term), Ordinal: n.Ordinal}
 	c.Choices = []random.Choice{{Key: dropped, Value: uint64(unit.Always) - 1}}
-	for i, name := range recorded(c) {
-		if (i < 20 && name != first[i]) || name == n {
-			t.Fatalf("message %d is %v, was %v", i, name, first[i])
-		}
-		if i == 20 {
-			break
-		}
+	if second := recorded(c); len(second) <= 20 || !slices.Equal(second[:20], first[:20]) || second[20] == n {
+		t.Fatalf("with %v dropped, the messages are %v; they were %v", n, second, first)
 	}
 
 	c.Choices, c.Benign = nil, true
