@@ -28,6 +28,7 @@ var impure = []string{
 	"internal/draw",
 	"internal/golden",
 	"internal/goruntime",
+	"internal/overlaytest",
 	"internal/seedtest",
 	"internal/seedtest/gotest",
 	"kv/naive",

@@ -4,13 +4,13 @@ import (
 	"encoding/json"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/castaway-kv/castaway/examples"
 	"github.com/castaway-kv/castaway/fuzz/campaign"
 	"github.com/castaway-kv/castaway/internal/depth"
+	"github.com/castaway-kv/castaway/internal/overlaytest"
 	"github.com/castaway-kv/castaway/linearize/crosscheck"
 )
 
@@ -46,47 +46,12 @@ var checkerBugs = []struct{ name, file, old, injected, scenario string }{
 
 // buildWithCheckerBugs returns the path of a castaway that contains all checkerBugs.
 func buildWithCheckerBugs(t *testing.T) string {
-	sources := map[string]string{"injected.go": `package kvcheck; import "os"; var injected = os.Getenv("INJECTED")`}
+	bugs := map[string][]overlaytest.Edit{}
 	for _, b := range checkerBugs {
-		if sources[b.file] == "" {
-			source, err := os.ReadFile("../../../../linearize/kvcheck/" + b.file)
-			if err != nil {
-				t.Fatal(err)
-			}
-			sources[b.file] = string(source)
-		}
-		if strings.Count(sources[b.file], b.old) != 1 {
-			t.Fatalf("%s: %s must contain %q once", b.name, b.file, b.old)
-		}
-		injected := strings.ReplaceAll(b.injected, "INJECTED", `(injected == "`+b.name+`")`)
-		sources[b.file] = strings.Replace(sources[b.file], b.old, b.old+injected, 1)
+		bugs[b.name] = []overlaytest.Edit{overlaytest.Replace("linearize/kvcheck/"+b.file, b.old, "OLD"+b.injected)}
 	}
-
-	dir, replace := t.TempDir(), map[string]string{}
-	for name := range sources {
-		replace["../../../../linearize/kvcheck/"+name] = filepath.Join(dir, name)
-	}
-
-	overlay, err := json.Marshal(map[string]any{"Replace": replace})
-	if err != nil {
-		t.Fatal(err)
-	}
-
-	sources["overlay.json"] = string(overlay)
-	for name, text := range sources {
-		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
-	}
-
-	binary := filepath.Join(dir, "castaway")
-	build := exec.CommandContext(t.Context(), "go", "build", "-ldflags=-s -w",
-		"-overlay", filepath.Join(dir, "overlay.json"), "-o", binary, "./testdata/small")
-	build.Env = append(os.Environ(), "GOGC=400")
-	if out, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, out)
-	}
-	return binary
+	overlay := overlaytest.Write(t, "../../../..", t.TempDir(), bugs)
+	return overlaytest.Build(t, overlay, "./testdata/small", "build")
 }
 
 // fuzzForDisagreement returns a scenario on which the checkers of binary disagree.
@@ -109,7 +74,7 @@ func TestInjectedCheckerBugs(t *testing.T) {
 	binary := buildWithCheckerBugs(t)
 	for _, b := range checkerBugs {
 		t.Run(b.name, func(t *testing.T) {
-			t.Setenv("INJECTED", b.name)
+			t.Setenv(overlaytest.Variable, b.name)
 			var found string
 			if b.scenario == "" {
 				found = fuzzForDisagreement(t, binary)
