@@ -60,6 +60,24 @@ func TestEndFaultsEndsFlaps(t *testing.T) {
 	}
 }
 
+func TestEndFaultsMakesLinksReliable(t *testing.T) {
+	n, m := newNetwork(2), &raft.RequestVote{Term: 1}
+	n.defaults.Drop, n.defaults.Duplicate = unit.Always, unit.Always
+	n.newLink = n.defaults
+
+	slow := action.Latency{Range: unit.Range{Min: unit.Second, Max: unit.Second}}
+	n.SetLink(LinkSet{A: Everyone, B: Everyone}, &action.Link{Latency: slow})
+	n.Route(0, 1, 2, m) // must not hold up the next message
+
+	n.EndFaults(0)
+	n.AddMember()
+	for _, to := range []raft.ID{2, 3} {
+		if r := n.Route(0, 1, to, m); r.Arrival != unit.Millisecond || r.DuplicateArrival != 0 {
+			t.Errorf("to S%d: %+v", to, r)
+		}
+	}
+}
+
 func genMessage(t *rapid.T) raft.Message {
 	term := raft.Term(rapid.IntRange(1, 4).Draw(t, "term"))
 	return rapid.SampledFrom([]raft.Message{
