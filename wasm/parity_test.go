@@ -18,6 +18,7 @@ import (
 	"github.com/castaway-kv/castaway/examples"
 	"github.com/castaway-kv/castaway/internal/depth"
 	"github.com/castaway-kv/castaway/internal/goruntime"
+	"github.com/castaway-kv/castaway/internal/testinput"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 	"github.com/castaway-kv/castaway/wasm/internal/session"
@@ -69,6 +70,9 @@ func (n nodeEngine) do(t *testing.T, c protocol.Command) protocol.Frame {
 // buildEngine returns the path of a new, slimmed engine.
 func buildEngine(t *testing.T) string {
 	t.Helper()
+	testinput.WasmPackages(t, ".", "../tools/slim")
+	testinput.Trees(t, "testdata", "../tools/scripts")
+
 	wasm := filepath.Join(t.TempDir(), "castaway.wasm")
 	build := exec.Command("../tools/scripts/for-wasm", "go", "build", "-o", wasm, ".")
 	if out, err := build.CombinedOutput(); err != nil {

@@ -2,9 +2,6 @@
 //
 // It edits copies of the source files, and compiles them with go build -overlay. One build contains all bugs, and the
 // environment variable INJECTED names the one that is active.
-//
-// The cache of go test knows nothing about that build. The test must therefore import the packages that the built
-// program depends on, or it will not run again when they change.
 package overlaytest
 
 import (
@@ -20,6 +17,7 @@ import (
 	"testing"
 
 	"github.com/castaway-kv/castaway/internal/seedtest/gotest"
+	"github.com/castaway-kv/castaway/internal/testinput"
 )
 
 // Variable is the environment variable that names the active bug of a built program.
@@ -108,6 +106,7 @@ func load(sources map[string]string, root, file string) error {
 // the go command: "build", or "test" and "-c".
 func Build(t testing.TB, overlay, pkg string, command ...string) (program string) {
 	t.Helper()
+	testinput.Packages(t, pkg)
 	program = filepath.Join(t.TempDir(), "injected")
 	args := slices.Concat(command, []string{"-ldflags=-s -w", "-overlay", overlay, "-o", program, pkg})
 

@@ -29,6 +29,7 @@ var impure = []string{
 	"internal/golden",
 	"internal/goruntime",
 	"internal/overlaytest",
+	"internal/testinput",
 	"internal/seedtest",
 	"internal/seedtest/gotest",
 	"kv/naive",
