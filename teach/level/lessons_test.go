@@ -245,19 +245,25 @@ func TestHints(t *testing.T) {
 			if i == 0 {
 				positions = depth.Count(2, 100)
 			}
+			views := map[string]*View{}
 			for range positions {
 				moves, _ := r.wander(t, rng, 1+rng.IntN(8))
-				r.followHints(t, moves)
+				r.followHints(t, moves, views)
 			}
 		}
 	})
 }
 
-func (r run) followHints(t *testing.T, moves []string) {
+// followHints plays until the level is won. views caches the hint of each position, because many games converge.
+func (r run) followHints(t *testing.T, moves []string, views map[string]*View) {
 	start := slices.Clone(moves)
 	for range 15 {
-		v := r.view(t, Query{Moves: moves, WantsHint: true})
-		switch {
+		position := strings.Join(moves, "; ")
+		if views[position] == nil {
+			views[position] = r.view(t, Query{Moves: moves, WantsHint: true})
+		}
+
+		switch v := views[position]; {
 		case v.Win != nil:
 			return
 		case len(v.Hint.Moves) == 0:

@@ -31,8 +31,9 @@ func publish(t *testing.T) (env []string) {
 	return []string{
 		"GOPROXY=file://" + proxy + ",file://" + cache + "/cache/download",
 		"GOMODCACHE=" + t.TempDir(),
-		// The cache must be removable. TestFromClone vets the same code.
-		"GOFLAGS=" + os.Getenv("GOFLAGS") + " -modcacherw -vet=off",
+		// The cache must be removable. TestFromClone vets the same code, and optimizes it. Here, all but the standard
+		// library is compiled anew and runs only briefly, so optimizing it would take longer than it saves.
+		"GOFLAGS=" + os.Getenv("GOFLAGS") + " -modcacherw -vet=off '-gcflags=all=-N -l -dwarf=false' -gcflags=std= -ldflags=-w",
 		"GOSUMDB=off",
 	}
 }
