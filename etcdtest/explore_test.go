@@ -35,6 +35,8 @@ type test = func(*testing.T, *etcdtest.Cluster)
 // onlyOrders leaves no move but the choice of the next message.
 var onlyOrders = []etcdtest.Option{etcdtest.MaxFaults(0), etcdtest.MaxDelay(0), etcdtest.Without(faults.SlowResponse)}
 
+var fewerFaults = []etcdtest.Option{etcdtest.Without(faults.SlowResponse, faults.Crash, faults.Partition, faults.Transfer)}
+
 func concurrently(functions ...func()) {
 	var all sync.WaitGroup
 	for _, f := range functions {
@@ -197,7 +199,7 @@ var exploredSubjects = map[string]subject{
 		test: addTwice(programs.AddBlindly, true), flags: fewSchedules, fails: true, want: []string{"with 1 deviation"},
 	},
 	"compare-and-swap": {
-		test: addTwice(programs.Add, false),
+		test: addTwice(programs.Add, false), quickOptions: fewerFaults,
 		want: []string{`All [\d,]+ schedules with at most 1 fault and 1 delay of 3s passed`, "Not explored: "},
 	},
 	"compare-and-swap-in-one-client": {slow: true, test: addTwice(programs.Add, true), want: []string{"All "}},
@@ -344,7 +346,7 @@ var exploredSubjects = map[string]subject{
 		set(t, client, "k", "")
 	}},
 	"extra-shard": {test: putOnce, flags: []string{"-castaway.shard=50/99"}, want: []string{"All [2-9] schedules of shard"}},
-	"two-faults": {options: []etcdtest.Option{etcdtest.MaxFaults(2)}, fails: true, test: func(t *testing.T, cluster *etcdtest.Cluster) {
+	"two-faults": {quickOptions: fewerFaults, options: []etcdtest.Option{etcdtest.MaxFaults(2)}, fails: true, test: func(t *testing.T, cluster *etcdtest.Cluster) {
 		client := cluster.Client()
 		if put(t, client) == nil {
 			return

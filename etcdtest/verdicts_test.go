@@ -29,6 +29,8 @@ type subject struct {
 	explores bool
 	options  []etcdtest.Option
 	flags    []string
+	// quickOptions lower the bounds of a costly subject, unless COMPLETE is set.
+	quickOptions []etcdtest.Option
 	// before and after, if not nil, run around Run.
 	before, after func(*testing.T)
 	fails         bool
@@ -59,6 +61,9 @@ func TestSubject(t *testing.T) {
 		run := etcdtest.Run
 		if s.explores {
 			run = etcdtest.Explore
+		}
+		if !depth.Complete() {
+			s.options = slices.Concat(s.options, s.quickOptions)
 		}
 		if s.before != nil {
 			s.before(t)

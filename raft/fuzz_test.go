@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/castaway-kv/castaway/internal/depth"
 	"github.com/castaway-kv/castaway/raft"
 )
 
@@ -17,7 +18,7 @@ func FuzzStep(f *testing.F) {
 // TestRandomBytes is FuzzStep with long inputs, long enough that most members
 // come to lead.
 func TestRandomBytes(t *testing.T) {
-	for seed := range uint64(500) {
+	for seed := range depth.Seeds(100, 500) {
 		choose := seeded(seed)
 		data := make([]byte, 2000)
 		for i := range data {

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/castaway-kv/castaway/internal/depth"
 	"github.com/castaway-kv/castaway/server/internal/files"
 )
 
@@ -133,7 +134,7 @@ func damageAll(t *testing.T, dir string, hasSnapshot bool, check func(what strin
 				check(fmt.Sprintf("%s of %s", what, filepath.Base(file)), truncated)
 			}
 
-			for i := range whole {
+			for i := 0; i < len(whole); i += depth.Stride() {
 				try(fmt.Sprint("truncated at byte ", i), whole[:i], true)
 				flipped := []byte(string(whole))
 				flipped[i] ^= 1 << (i % 8)

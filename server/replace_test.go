@@ -74,7 +74,8 @@ func (r replacement) interruptEverywhere(t *testing.T) {
 	steps := interruption{}.run(t, path, r.command)
 
 	served := map[bool]int{}
-	for step := 1; step <= steps; step++ {
+	// It counts down, so that any stride includes a step after the switch.
+	for step := steps; step >= 1; step -= depth.Stride() {
 		for _, x := range []interruption{{step, false, false}, {step, true, false}, {step, true, true}} {
 			reset()
 			x.run(t, path, r.command)

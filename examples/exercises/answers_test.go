@@ -242,6 +242,9 @@ func skipUnsolved(t *testing.T) {
 	if *runAnswers {
 		return
 	}
+	if t.Name() != "TestABA" {
+		depth.SkipIfShort(t, "one exercise is enough")
+	}
 
 	child := gotest.Reexec(t.Name(), 10*time.Minute, "-answers")
 	child.Env = append(child.Env, "TMPDIR="+t.TempDir())

@@ -40,6 +40,14 @@ func Count(few, many int) int {
 // Seeds is Count for a loop over seeds.
 func Seeds(few, many int) uint64 { return uint64(Count(few, many)) }
 
+// Stride is the step of a loop that tries every point, such as each byte of a file. With -short, it tries every fifth.
+func Stride() int {
+	if testing.Short() {
+		return 5
+	}
+	return 1
+}
+
 // FewerChecks lets a costly property test try as few cases as with -short, unless COMPLETE is set or the caller of
 // go test has chosen another number. The test must not be parallel, because the number is a flag of package rapid.
 func FewerChecks(t testing.TB) {

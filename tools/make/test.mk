@@ -74,10 +74,14 @@ test-compat: bin/tools/testreport test-clients ## The store, the server and the 
 CONCURRENT := ./cmd/... ./etcdtest ./rafttest/internal/failure ./server ./server/{api,embed,internal/{admission,apiv2,throttle}} \
 	./internal/seedtest/gotest ./linearize ./linearize/{crosscheck,kvcheck,model}
 
+# -short skips these tests, but they matter most with the race detector and with another Go.
+DURABLE_MUTEXES := ./internal/seedtest/gotest -run DurableMutexes
+
 # By default, the race detector lets each child process sleep for a second before it exits.
 test-race: bin/tools/testreport ## The quick tests of the concurrent packages, with the race detector.
 	@$(NEED) "the race detector" gcc gcc libc6-dev
 	$(Q)COMPLETE= GORACE=atexit_sleep_ms=0 $(GO_TEST) -race -short $(or $(ARGS),$(CONCURRENT))
+	$(Q)$(if $(ARGS),,GORACE=atexit_sleep_ms=0 $(GO_TEST) -race $(DURABLE_MUTEXES))
 
 test-platforms: bin/tools/testreport ## Equal hashes on 32 bits, arm64 and wasm, and the other supported Go, which it downloads.
 	$(Q)tools/scripts/same-hash 20
@@ -88,6 +92,7 @@ test-platforms: bin/tools/testreport ## Equal hashes on 32 bits, arm64 and wasm,
 # time and net/http. Its GODEBUG is that of a module that declares go 1.27.
 test_toolchain = unset GOROOT COMPLETE; export GOTOOLCHAIN=$(1) GODEBUG=tracebacklabels=1; go version && \
 	$(GO_TEST) -short $(DEPENDS_ON_RUNTIME) && \
+	$(GO_TEST) $(DURABLE_MUTEXES) && \
 	$(GO_TEST) ./etcdtest -skip '^TestVerdicts$$' && \
 	COMPLETE=1 $(GO_TEST) ./etcdtest -run '^TestVerdicts$$'
 DEPENDS_ON_RUNTIME := ./examples ./wasm ./tools/slim ./internal/{goruntime,seedtest/gotest} ./server/api \

@@ -28,9 +28,13 @@ func (t *T) link(a, b string) {
 }
 `
 
+// sharedImporter type-checks package fmt once for all examples.
+var sharedImporter = newSource().importer
+
 func exampleSource(t *testing.T, text string) *source {
 	t.Helper()
 	s := newSource()
+	s.importer = sharedImporter
 	f, err := parseFile(s.fset, "p/p.go", text)
 	if err != nil {
 		t.Fatal(err)

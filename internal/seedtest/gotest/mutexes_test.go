@@ -20,6 +20,7 @@ import (
 
 // runRebuilt runs t in a build with durable mutexes. A failed build fails the test: there is no fallback here.
 func runRebuilt(t *testing.T) (output string, err error) {
+	depth.SkipIfShort(t, "it compiles the standard library again")
 	goruntime.SkipIfUnknown(t)
 	child := Reexec(t.Name(), 5*time.Minute)
 	child.Path, err = Rebuild(t.Context(), "mutexes", t.TempDir(), func(ctx context.Context, b *Build) error {
