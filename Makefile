@@ -58,7 +58,7 @@ play: ## Build the playground and serve it on loopback (ARGS: --port, --addr, --
 	$(Q)$(WEB) play -- $(ARGS)
 
 build: $(EMBEDDED_SITE) ## Build bin/castaway, with the playground inside.
-	$(Q)go build -tags page -o bin/castaway ./cmd/castaway
+	$(Q)go build -tags page -ldflags=-w -o bin/castaway ./cmd/castaway
 
 install: $(EMBEDDED_SITE) ## Install castaway, with the playground inside, where go install puts programs (GOBIN: elsewhere).
 	@echo "install $$(go list -f '{{.Target}}' ./cmd/castaway)"
@@ -69,7 +69,7 @@ dist: $(EMBEDDED_SITE) ## Write release archives and their checksums to bin/dist
 	$(Q)tools/scripts/dist $(PLATFORMS)
 
 npm: $(ETCD_MODULE) ## Build the npm package, and pack it into bin.
-	$(Q)$(MAKE) $(TEST_ARCHIVE)
+	$(Q)rm -f $(TEST_ARCHIVE) && $(MAKE) $(TEST_ARCHIVE)
 	@echo "write $(RELEASE_ARCHIVE)"
 	$(Q)cp $(TEST_ARCHIVE) $(RELEASE_ARCHIVE)
 
@@ -118,7 +118,7 @@ bench: bench-$(or $(PART),go) ## Run benchmarks and summarize them with benchsta
 soak: soak-$(or $(PART),fuzz) ## Run a long test; by default, the fuzzer for ten minutes.
 
 clean: ## Remove build output, but keep installed tools and fuzz campaigns.
-	rm -rf bin/{bench,compat,dist,installed,newest,npm,passed,site,slim,wasm,castaway*} web/dist{,-gzip,-single} $(ENGINE)
+	rm -rf bin/{bench,compat,dist,generators,installed,newest,npm,passed,site,slim,wasm,castaway*} web/dist{,-gzip,-single} $(ENGINE)
 	rm -rf wasm/npm/{dist,LICENSE,THIRD_PARTY_NOTICES.txt} $(ETCD_MODULE)
 
 # PART=help, or an unknown part.

@@ -1,6 +1,6 @@
 # How the files of the site, the npm package and the tools are made.
 
-.PHONY: engine page link-wasm
+.PHONY: engine page link-wasm link-generators
 
 WEB_DEPENDENCIES := web/node_modules/.package-lock.json
 PACKAGE_DEPENDENCIES := wasm/npm/node_modules/.package-lock.json
@@ -48,18 +48,22 @@ web/engine/wasm_exec.js: FORCE
 wasm/npm/modules/go.js: FORCE
 	@wasm/npm/scripts/wrap-go | cmp -s - $@ || wasm/npm/scripts/wrap-go >$@
 
-# The figures of the bug pages and the lessons come from the simulator, which has changed if the engine has.
-web/engine/bugs: bin/wasm/castaway.wasm $(wildcard examples/bugs/* teach/internal/*/*.go kv/figure/*.go)
-	@echo "build $@"
-	$(Q)go run ./teach/internal/bugsgen -pages -out $@
-	@touch $@
+# The figures of the bug pages and the lessons are computed by two programs. One go command builds both, because two at
+# once would each compile the simulator. It touches even a program that is up to date, so the rules use copies.
+link-generators:
+	$(Q)go build -buildvcs=false -ldflags='-s -w' -o bin/generators/linked/ ./teach/internal/{bugsgen,lessonsgen}
 
-# It waits for the bug pages, because two go commands at once would each compile the simulator.
-web/engine/lessons: bin/wasm/castaway.wasm bin/wasm/tasks.wasm $(wildcard teach/lessons/*.go teach/lessons/en/* teach/internal/*/*.go) \
-		$(wildcard teach/exercises/*.task examples/histories/puzzles/*) | web/engine/bugs
+bin/generators/bugsgen bin/generators/lessonsgen: link-generators
+	@linked=$(@D)/linked/$(@F); cmp -s $$linked $@ || { rm -f $@ && cp $$linked $@; }
+
+# make does not delete a folder after an error, so each is written elsewhere first.
+web/engine/bugs: bin/generators/bugsgen $(shell find examples/bugs) | web/engine/wasm_exec.js
 	@echo "build $@"
-	$(Q)go run ./teach/internal/lessonsgen -pages $@
-	@touch $@
+	$(Q)rm -rf $@ $<.out && $< -pages -out $<.out && mv $<.out $@
+
+web/engine/lessons: bin/generators/lessonsgen $(shell find examples/histories/puzzles) | web/engine/wasm_exec.js
+	@echo "build $@"
+	$(Q)rm -rf $@ $<.out && $< -pages $<.out && mv $<.out $@
 
 # The site.
 
@@ -97,7 +101,8 @@ ETCD_MODULE := wasm/npm/modules/etcd.wasm.gz
 TEST_ARCHIVE := bin/npm/for-tests.tgz
 RELEASE_ARCHIVE = bin/castaway-$(shell node -p 'require("./wasm/npm/package.json").version').tgz
 
-$(TEST_ARCHIVE): $(STORE_MODULES) $(PACKAGE_DEPENDENCIES) FORCE
+$(TEST_ARCHIVE): $(STORE_MODULES) $(PACKAGE_DEPENDENCIES) LICENSE go.mod web/tsconfig.json tools/scripts/notices.mjs \
+		$(shell find wasm/npm/{src,scripts,modules/*ts,*.json,*.md})
 	@echo "build wasm/npm/dist"
 	$(Q)rm -rf wasm/npm/dist
 	$(Q)$(PACKAGE) build

@@ -22,8 +22,9 @@ SHORT := $(if $(COMPLETE),,-short)
 unless_passed = $(if $(COMPLETE)$(ARGS),,node tools/scripts/unless-passed.mjs $(@:test-%=%) $(1) --)
 NPM_INPUTS := wasm/npm web/tsconfig.json docs/javascript $(TEST_ARCHIVE) $(TEST_COMMAND)
 
+# The first step builds all that goes into the source folders. Otherwise, one part would change the inputs of another.
 test-all:
-	@tools/scripts/steps "$(MAKE) -j2 test-dependencies build" \
+	@tools/scripts/steps "$(MAKE) -j2 test-dependencies build $(TEST_ARCHIVE)" \
 		$(foreach part,$(PARTS),"$(MAKE) test PART=$(part)$(if $(COMPLETE), COMPLETE=1)")
 	@echo "$(if $(COMPLETE),All tests have passed.,The quick tests have passed. COMPLETE=1 make test runs all tests.)"
 	@$(if $(NO_BROWSER),echo "NOT TESTED: the pages. Install Chromium or Chrome or set CHROMIUM to its path.")
