@@ -51,9 +51,11 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-go@v6
         with:
-          go-version: "1.27"
+          go-version: "1.26" # the other jobs build the site with 1.27
       - uses: actions/setup-node@v5
         with:
           node-version: 22
       # The system's make, bash and tools come before Homebrew's.
       - run: PATH="/usr/bin:/bin:$PATH" make test
+      # The quick tests leave these out, but they depend on the system.
+      - run: go test ./internal/seedtest/gotest -run DurableMutexes

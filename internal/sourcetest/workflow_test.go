@@ -8,9 +8,15 @@ import (
 )
 
 func TestWorkflowRunsEachPartOnce(t *testing.T) {
+	rules := read(t, "tools/make/test.mk")
+	inMakeTest := regexp.MustCompile(`\w+`).FindAllString(regexp.MustCompile(`\nPARTS := .*`).FindString(rules), -1)
+
 	want := []string{"lint"}
-	for _, target := range regexp.MustCompile(`(?m)^test-(\S+):.*## `).FindAllStringSubmatch(read(t, "tools/make/test.mk"), -1) {
+	for _, target := range regexp.MustCompile(`(?m)^test-(\S+):.*## `).FindAllStringSubmatch(rules, -1) {
 		want = append(want, target[1])
+		if !slices.Contains(inMakeTest, target[1]) {
+			t.Errorf("make test never runs the part %s: add it to PARTS", target[1])
+		}
 	}
 
 	_, matrix, _ := strings.Cut(read(t, ".github/workflows/ci.yml"), "parts: [")
