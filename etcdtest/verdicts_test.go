@@ -88,7 +88,7 @@ func TestVerdicts(t *testing.T) {
 	for _, name := range slices.Sorted(maps.Keys(subjects)) {
 		t.Run(name, func(t *testing.T) {
 			s := subjects[name]
-			if s.rebuilds && !depth.Complete() { // package gotest tests the same rebuild on a small program
+			if s.rebuilds && !depth.Complete() { // plain go test of package gotest tries the same rebuild on a small program
 				depth.SkipIfShort(t, "it compiles gRPC again")
 				t.Skip("only with COMPLETE=1: it compiles gRPC again")
 			}

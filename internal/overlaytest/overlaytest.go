@@ -17,7 +17,6 @@ import (
 	"testing"
 
 	"github.com/castaway-kv/castaway/internal/seedtest/gotest"
-	"github.com/castaway-kv/castaway/internal/testinput"
 )
 
 // Variable is the environment variable that names the active bug of a built program.
@@ -106,7 +105,6 @@ func load(sources map[string]string, root, file string) error {
 // the go command: "build", or "test" and "-c".
 func Build(t testing.TB, overlay, pkg string, command ...string) (program string) {
 	t.Helper()
-	testinput.Packages(t, pkg)
 	program = filepath.Join(t.TempDir(), "injected")
 	args := slices.Concat(command, []string{"-ldflags=-s -w", "-overlay", overlay, "-o", program, pkg})
 

@@ -2,7 +2,6 @@ package main
 
 import (
 	"bytes"
-	"cmp"
 	"encoding/binary"
 	"errors"
 
@@ -25,7 +24,12 @@ const (
 
 // moduleGoFunc is the offset of runtime.moduledata.gofunc, which epclntab follows. slim must be built by the same
 // release of Go as its input. A release candidate is tried with the newest known offset, that of Go 1.27.
-var moduleGoFunc = cmp.Or(map[string]int{"go1.26": 320}[goruntime.Release], 344)
+var moduleGoFunc = func() int {
+	if goruntime.Release == "go1.26" {
+		return 320
+	}
+	return 344
+}()
 
 // funcData returns the part of m that holds the Go runtime's FUNCDATA, located through runtime.moduledata. table is
 // the address of the pclntab.

@@ -11,7 +11,7 @@ export const repository = fileURLToPath(new URL("../../../", import.meta.url));
 export const testArchive = path.join(repository, "bin/npm/for-tests.tgz");
 
 /** The castaway command. make builds it, and so knows when the tests must run again. */
-export const command = path.join(repository, "bin/npm/castaway");
+export const castawayPath = path.join(repository, "bin/npm/castaway");
 
 /** The output of `make npm`. */
 export const releaseArchive = path.join(repository, `bin/castaway-${manifest.version}.tgz`);

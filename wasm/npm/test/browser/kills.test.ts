@@ -7,7 +7,7 @@ import path from "node:path";
 import type { Browser, Page } from "puppeteer-core";
 import { expect, inject, onTestFinished, test } from "vitest";
 import type { KeyValue, ListResult, PutResult, TxnResult, WatchEvent } from "../../src/types.ts";
-import { command, repository } from "../install.ts";
+import { castawayPath, repository } from "../install.ts";
 import { crash, isFirefox, launch, newTab, openStore, ownsStore } from "./browser.ts";
 
 const KILLS = Number(process.env.RUNS ?? 4);
@@ -164,7 +164,7 @@ function toResponse(result: Exclude<Outcome, string>): object {
 function check(operations: Operation[], name: string): string {
   const file = path.join(repository, "bin", name);
   writeFileSync(file, operations.map((operation) => `${formatOperation(operation)}\n`).join(""));
-  const { stdout, stderr } = spawnSync(command, ["check", file], {
+  const { stdout, stderr } = spawnSync(castawayPath, ["check", file], {
     encoding: "utf8",
   });
   return stdout + stderr;

@@ -4,7 +4,7 @@ import { spawnSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
-import { command, releaseArchive, repository } from "../install.ts";
+import { castawayPath, releaseArchive, repository } from "../install.ts";
 import { Project } from "../node/project.ts";
 
 const guide = readFileSync(join(repository, "docs/javascript/testing.md"), "utf8");
@@ -48,7 +48,7 @@ test("the wrong counter fails as shown, castaway run replays that, and all other
   const message = printed.slice(0, printed.indexOf("\n    at "));
   expect(`${message.replace(file, `/tmp/castaway-Xq3vTb/seed-${seed}.scenario`)}\n`).toBe(shown);
 
-  const replay = spawnSync(command, ["run", file], {
+  const replay = spawnSync(castawayPath, ["run", file], {
     encoding: "utf8",
   });
   expect(replay.stdout + replay.stderr).toContain(hash);

@@ -6,7 +6,7 @@ import { createInterface } from "node:readline";
 import { afterAll, expect, onTestFinished, test, vi } from "vitest";
 import { LockedError, open } from "../../src/node/index.ts";
 import { checkAnyLoss, checkForeignLog, type Subject } from "../damage.ts";
-import { command, testArchive } from "../install.ts";
+import { castawayPath, testArchive } from "../install.ts";
 import { Project } from "./project.ts";
 
 const project = new Project([testArchive], new URL("app", import.meta.url));
@@ -34,7 +34,7 @@ test("castaway restore reads an exported snapshot, but not a damaged one", async
     const { writeFileSync } = await import("node:fs");
     writeFileSync("whole.snapshot", await db.exportSnapshot());
     writeFileSync("short.snapshot", (await db.exportSnapshot()).subarray(0, -1));`);
-  const restore = (file: string) => project.run(command, "restore", "--data-dir", "restored", file);
+  const restore = (file: string) => project.run(castawayPath, "restore", "--data-dir", "restored", file);
   expect(() => restore("short.snapshot")).toThrow(/damaged.*export it again/);
   expect(restore("whole.snapshot")).toContain("restored revision 2");
   expect(project.evaluate(`console.log((await (await open("restored")).get("from")).value)`)).toBe(
@@ -132,8 +132,8 @@ test(`${KILLS} kills lose no acknowledged write and no event`, async () => {
   expect(acknowledged.size).toBeGreaterThan(0);
   expect([...acknowledged].filter(([revision, value]) => watched[revision] !== value)).toEqual([]);
   project.write("history.jsonl", history.map((event) => JSON.stringify(event)).join("\n"));
-  const verdict = project.run(command, "check", "--model", "etcd", "history.jsonl");
+  const verdict = project.run(castawayPath, "check", "--model", "etcd", "history.jsonl");
   expect(verdict).toMatch(/^linearizable/);
-  project.run(command, "verify", "killed");
+  project.run(castawayPath, "verify", "killed");
   if (process.env.KILLS) console.log(`${acknowledged.size} acknowledged writes; ${verdict}`);
 });

@@ -5,7 +5,7 @@ import { cpSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs
 import { tmpdir } from "node:os";
 import path from "node:path";
 import { createInterface } from "node:readline";
-import { command, install, repository } from "../install.ts";
+import { castawayPath, install, repository } from "../install.ts";
 
 export class Project {
   readonly root = mkdtempSync(path.join(tmpdir(), "castaway-node-"));
@@ -50,7 +50,7 @@ export class Project {
   /** Starts `castaway serve`, and returns functions that send it a request and stop it. */
   async serve(dir: string) {
     const flags = ["--data-dir", dir, "--listen-client-urls", "http://127.0.0.1:0"];
-    const server = this.start(command, "serve", ...flags);
+    const server = this.start(castawayPath, "serve", ...flags);
     const exited = once(server, "exit");
     let log = "";
     for await (const line of createInterface(server.stderr)) {
