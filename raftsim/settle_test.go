@@ -83,6 +83,17 @@ var historyFields = map[string]string{
 	"Clock":   "reading latest",
 }
 
+// changesOnlyHistory reports whether a fault changes nothing but historyFields. Only checkClocksAndTriggers and
+// checkAllMembersRecover can tell whether such a fault has ended.
+func changesOnlyHistory(fault action.Action) bool {
+	switch fault.(type) {
+	case action.Crash, action.Disconnect, action.FlipBit, action.Kill, action.SetWallClock, action.When, action.Wipe:
+		return true
+	default:
+		return false
+	}
+}
+
 func TestEveryActionIsClassifiedForSettle(t *testing.T) {
 	for _, a := range action.Types() {
 		hasSameType := func(b action.Action) bool { return reflect.TypeOf(a) == reflect.TypeOf(b) }
@@ -107,6 +118,9 @@ func TestSettleEndsEveryFault(t *testing.T) {
 			w := newBusyWorld(t)
 			mustExec(t, w, fault)
 			changed := before.differences(flattenWorld(w))
+			if len(changed) == 0 && !changesOnlyHistory(fault) {
+				t.Error("it changes no compared field: check its end in another way, and add it to changesOnlyHistory")
+			}
 			mustExec(t, w, settle)
 
 			got := flattenWorld(w)
