@@ -118,10 +118,13 @@ func checkLine(t *testing.T, e *trace.Event, part string) {
 func TestBusyLoop(t *testing.T) {
 	a, _ := newRafts()
 	defer a.dead.Store(true)
+
+	// At first, the goroutine that starts the loop runs too. The real watchdog waits far longer than that.
+	isLoop := func(f goruntime.Frame) bool { return strings.HasSuffix(f.Function, "(*raft).busy") }
 	text := FormatStall(awaitStall(t, func() { go a.busy() }, func(s goruntime.Stall) bool {
-		return strings.Contains(FormatStall(s), "keeps the CPU busy")
+		return len(s.Culprits) == 1 && slices.ContainsFunc(s.Culprits[0].Frames, isLoop)
 	}))
-	if !strings.Contains(text, "in (*raft).busy") {
+	if !strings.Contains(text, "in (*raft).busy") || !strings.Contains(text, "keeps the CPU busy") {
 		t.Errorf("%q does not name the loop", text)
 	}
 }
