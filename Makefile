@@ -40,8 +40,11 @@ GOFLAGS += -buildvcs=false
 endif
 
 # Fewer garbage collections trade memory for CPU time. Benchmarks keep the default.
-play build install test lint: export GOGC := 400
+test lint: export GOGC := 400
 lint: export GOMEMLIMIT := 4GiB
+# The compiler starts anew for each package, and rarely allocates this much. It is a tenth faster without collecting.
+play build install: export GOGC := off
+play build install: export GOMEMLIMIT := 1GiB
 
 include tools/make/files.mk tools/make/test.mk tools/make/bench.mk tools/make/soak.mk
 
