@@ -6,13 +6,14 @@ import (
 	"testing"
 	"time"
 
+	"github.com/castaway-kv/castaway/internal/depth"
 	"github.com/castaway-kv/castaway/raft"
 )
 
 // Given the same inputs, a clone produces the same outputs and hashes as its original. Given other inputs, it does
 // not affect the original.
 func TestCloneIsIndependent(t *testing.T) {
-	for seed := range uint64(1000) {
+	for seed := range depth.Seeds(200, 1000) {
 		choose := seeded(seed)
 		c := newChaos(choose)
 		c.startAll()

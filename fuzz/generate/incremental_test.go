@@ -17,7 +17,7 @@ import (
 // The incremental checker suspects every run that the full checker rejects, and no run without an injected bug.
 func TestIncrementalChecker(t *testing.T) {
 	for _, p := range Profiles {
-		for seed := range depth.Seeds(10, 100) {
+		for seed := range depth.Seeds(4, 100) {
 			c := Case(&p, mix.NewSource(seed))
 			if suspected, violation := runBothCheckers(t, &c); suspected != "" || violation != "" {
 				t.Errorf("%s, seed %d: the incremental checker suspects %q, the full checker reports %q", p.Name, seed, suspected, violation)

@@ -145,8 +145,8 @@ func TestDeadLinksAreFound(t *testing.T) {
 
 // Documentation pages and make parts must exist wherever they are mentioned, including comments and messages.
 func TestMentions(t *testing.T) {
-	docPath := regexp.MustCompile(`\bdocs/[\w/-]{2,}\.md`)
-	makePart := regexp.MustCompile(`\bmake\s(\w+)\sPART=([\w-]+)`)
+	docPath := regexp.MustCompile(`docs/[\w/-]{2,}\.md`)
+	makePart := regexp.MustCompile(`make\s(\w+)\sPART=([\w-]+)`)
 	files := repositoryFiles(t)
 	pages, parts := 0, 0
 	for _, name := range files {

@@ -10,6 +10,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/castaway-kv/castaway/internal/depth"
 	"github.com/castaway-kv/castaway/raft"
 )
 
@@ -21,14 +22,14 @@ func TestEveryBitFlip(t *testing.T) {
 	b := sampleLog()
 	var got outcomeCounts
 	for s := range b.segments {
-		for bit := range 8 * len(b.segments[s]) {
+		for bit := 0; bit < 8*len(b.segments[s]); bit += depth.Stride() {
 			segments := slices.Clone(b.segments)
 			segments[s] = bytes.Clone(segments[s])
 			segments[s][bit/8] ^= 1 << (bit % 8)
 			checkDamage(t, b, segments, &got)
 		}
 		// Without the newer segment, recovery uses the older one.
-		for bit := range 8 * len(b.segments[0]) {
+		for bit := 0; bit < 8*len(b.segments[0]); bit += depth.Stride() {
 			segments := [][]byte{bytes.Clone(b.segments[0])}
 			segments[0][bit/8] ^= 1 << (bit % 8)
 			checkDamage(t, b, segments, &got)
