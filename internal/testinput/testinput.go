@@ -1,7 +1,7 @@
 // Package testinput tells the cache of go test about the files that a test's child processes read.
 //
-// go test reuses a result if the test program is the same, and so are the files that this program itself has opened. For
-// a folder that it has opened, go test compares the name, size and modification time of each entry.
+// go test reuses a result if the test program is the same, and so are the files that this program itself has opened.
+// For a folder that it has opened, go test compares the name, size and modification time of each entry.
 package testinput
 
 import (
@@ -24,7 +24,7 @@ func Trees(t testing.TB, dirs ...string) {
 }
 
 // Packages makes the result of the test depend on the source of the packages that match the patterns, and of those in
-// this module that they import. To import them is not enough, because the linker drops the code that a test never calls.
+// this module that they import. Importing them is not enough, because the linker drops the code that a test never calls.
 func Packages(t testing.TB, patterns ...string) {
 	t.Helper()
 	dependOnPackages(t, nil, patterns)

@@ -37,7 +37,8 @@ func CheckEffects(t T, w *raftsim.World) {
 			t.Errorf("operation %d was refused (%v) and applied at index %d", i, op.Err, op.Effect.Index)
 		case op.Outcome == linearize.Completed && logged && !op.Effect.Applied:
 			t.Errorf("operation %d succeeded but was never applied", i)
-		case op.Outcome == linearize.Completed && op.Effect.Applied && fmt.Sprint(op.Response) != fmt.Sprint(op.Effect.Response):
+		case op.Outcome == linearize.Completed && op.Effect.Applied &&
+			fmt.Sprint(op.Response) != fmt.Sprint(op.Effect.Response):
 			t.Errorf("operation %d returned %v, and %v was applied", i, op.Response, op.Effect.Response)
 		case op.Effect.ReappliedAt != 0:
 			t.Errorf("operation %d was applied at index %d and at %d", i, op.Effect.Index, op.Effect.ReappliedAt)
