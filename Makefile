@@ -121,7 +121,7 @@ bench: bench-$(or $(PART),go) ## Run benchmarks and summarize them with benchsta
 soak: soak-$(or $(PART),fuzz) ## Run a long test; by default, the fuzzer for ten minutes.
 
 clean: ## Remove build output, but keep installed tools and fuzz campaigns.
-	rm -rf bin/{bench,compat,dist,generators,installed,newest,npm,passed,site,slim,wasm,castaway*} web/dist{,-gzip,-single} $(ENGINE)
+	rm -rf bin/{bench,compat,dist,file-names*,generators,installed,newest,npm,passed,site,slim,wasm,castaway*} web/dist{,-gzip,-single} $(ENGINE)
 	rm -rf wasm/npm/{dist,LICENSE,THIRD_PARTY_NOTICES.txt} $(ETCD_MODULE)
 
 # PART=help, or an unknown part.

@@ -76,9 +76,15 @@ web/src/lessons/texts.ts: teach/lessons/en $(wildcard teach/lessons/en/*.md teac
 SOURCE_PAGES := $(subst /dot-,/.,$(shell find web/dist/docs/source -name '*.html' 2>/dev/null))
 DOCS := $(shell find docs *.md) $(wildcard $(SOURCE_PAGES:web/dist/docs/source/%.html=%))
 
-# Folders are prerequisites too, because they change when a file is deleted.
-web/dist/index.html: $(WEB_DEPENDENCIES) $(ENGINE) $(DOCS) tools/scripts/notices.mjs \
-		$(shell find web/{*.html,vite.config.ts,tsconfig.json,public,src,build} wasm/npm/src examples teach kv/figure ! -name '*.go')
+# Modification times don't show that a file was deleted, or that the target of a dead link has appeared. This list does.
+# Without git, it changes every time.
+bin/file-names: FORCE
+	@mkdir -p $(@D)
+	@{ git ls-files --cached --others --deleted --exclude-standard 2>/dev/null || date; } | sort >$@.new
+	@cmp -s $@.new $@ || cp $@.new $@
+
+web/dist/index.html: bin/file-names $(WEB_DEPENDENCIES) $(ENGINE) $(DOCS) tools/scripts/notices.mjs \
+		$(shell find web/{*.html,vite.config.ts,tsconfig.json,public,src,build} wasm/npm/src examples teach kv/figure -type f ! -name '*.go')
 	@echo "build web/dist"
 	$(Q)$(WEB) build -- --logLevel warn
 	$(Q)node tools/scripts/notices.mjs site >web/dist/THIRD_PARTY_NOTICES.txt
