@@ -180,6 +180,9 @@ func TestFailsWithoutFix(t *testing.T) {
 	program := overlaytest.Build(t, writeOverlay(t, t.TempDir()), ".", "test", "-c", "-vet=off")
 
 	forEachScenario(t, func(t *testing.T, name, text string) {
+		if len(undos[name].edits) == 0 || run(text) != passed {
+			t.Fatal("first fix what TestScenariosAndEditsMatch or TestPassesWithFix reports")
+		}
 		if result := runEdited(t, program, "", text); result != passed {
 			t.Fatalf("it fails although no edit is active; does every edit depend on INJECTED?\n%s", result)
 		}
