@@ -104,6 +104,11 @@ func TestSiteCompresses(t *testing.T) {
 			t.Errorf("%q: the header is %q", accepted, h)
 		}
 	}
+
+	part := request(handler, "GET", "/castaway.wasm", "Accept-Encoding", "gzip", "Range", "bytes=1-")
+	if body, err := io.ReadAll(part.Body); string(body) != "asm" {
+		t.Errorf("a range yields %q, %v", body, err)
+	}
 }
 
 func TestSiteRefuses(t *testing.T) {

@@ -93,7 +93,8 @@ func newStaticFile(body []byte, isGzipped bool) staticFile {
 // negotiate returns the form of the file that r accepts, and describes it in the response's header h.
 func (f staticFile) negotiate(r *http.Request, h http.Header) ([]byte, error) {
 	h.Set("Vary", "Accept-Encoding")
-	if f.gzipped == nil || !acceptsGzip(r) {
+	// A client could not decompress a part of the file.
+	if f.gzipped == nil || !acceptsGzip(r) || r.Header.Get("Range") != "" {
 		return f.plain()
 	}
 	h.Set("Content-Encoding", "gzip")
