@@ -24,7 +24,7 @@ func Trees(t testing.TB, dirs ...string) {
 }
 
 // Packages makes the result of the test depend on the source of the packages that match the patterns, and of those in
-// this module that they import. Importing them is not enough, because the linker drops the code that a test never calls.
+// this module that they import. Importing them is not enough, because the linker drops unused code.
 func Packages(t testing.TB, patterns ...string) {
 	t.Helper()
 	dependOnPackages(t, nil, patterns)
