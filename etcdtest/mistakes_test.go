@@ -222,7 +222,7 @@ func TestRightVersionsPass(t *testing.T) {
 				if err := m.run(trial{t, cluster, false}); err != nil {
 					t.Error(err)
 				}
-			}, etcdtest.Seeds(depth.Count(2, 10)))
+			}, etcdtest.Seeds(depth.Count(4, 10)))
 		})
 	}
 }
