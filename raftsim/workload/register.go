@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"strconv"
+	"strings"
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raftsim"
@@ -19,6 +20,8 @@ type Register struct {
 	Writes unit.PerMillion
 	// Serializable is the proportion of serializable gets among all gets.
 	Serializable unit.PerMillion
+	// ValueSize is the size to which shorter values are padded, in bytes, up to MaxValueSize.
+	ValueSize int
 	// Requests is the number of requests after which the client is finished; 0 means unlimited.
 	Requests int
 
@@ -35,7 +38,7 @@ func (g *Register) Next(t *raftsim.Turn) (kv.Request, bool) {
 	g.sent++
 	key := withNumber(g.Prefix, int(t.Choose(uint64(max(1, g.Keys)))))
 	if t.Happens(g.Writes) {
-		return kv.PutRequest{Key: key, Value: withNumber(t.Name+".", g.sent)}, true
+		return kv.PutRequest{Key: key, Value: uniqueValue(t, g.sent, g.ValueSize)}, true
 	}
 	return kv.RangeRequest{Span: kv.Span{Key: key}, Serializable: t.Happens(g.Serializable)}, true
 }
@@ -49,12 +52,23 @@ func (g *Register) Validate() error {
 		checkNotNegative("keys", g.Keys),
 		checkProbability("writes", g.Writes),
 		checkProbability("serializable", g.Serializable),
+		checkBetween("value-size", int64(g.ValueSize), 0, MaxValueSize),
 		checkNotNegative("requests", g.Requests),
 	)
 }
 
 // String reports how many requests the client has sent.
 func (g *Register) String() string { return fmt.Sprintf("register: %d requests made", g.sent) }
+
+// MaxValueSize is the upper limit of Register.ValueSize. It leaves room for the key in a request, which etcd limits to
+// 1.5 MiB.
+const MaxValueSize = 1 << 20
+
+// uniqueValue returns the value for a client's nth request, such as "A.7", padded to size bytes.
+func uniqueValue(t *raftsim.Turn, n, size int) string {
+	value := withNumber(t.Name+".", n)
+	return value + strings.Repeat("_", max(0, size-len(value)))
+}
 
 // withNumber returns prefix followed by n in decimal, such as "key3".
 func withNumber(prefix string, n int) string { return prefix + strconv.Itoa(n) }
