@@ -71,7 +71,9 @@ type host struct {
 	paused bool
 	// stalled is set while a slow WAL fsync blocks the member from handling messages and timers.
 	stalled bool
-	inbox   []scheduledEvent
+	// isLongStall is set if the latest such fsync takes at least an election timeout.
+	isLongStall bool
+	inbox       []scheduledEvent
 	// fatalErr is the reason why the member can never start again, or nil.
 	fatalErr error
 	// removedAt is the index of the entry that removed the member from the cluster, or 0.

@@ -227,11 +227,11 @@ func (w *World) stall(h *host, duration unit.Time) {
 		return
 	}
 
-	h.stalled = true
+	h.stalled, h.isLongStall = true, duration >= w.config.Timing.Election.Min
 	h.timer.deadline = never
 
 	// Trace only a stall that can cause an election.
-	if h.role == raft.Leader && duration >= w.config.Timing.Election.Min && len(w.committedMembers()) > 1 {
+	if h.role == raft.Leader && h.isLongStall && len(w.committedMembers()) > 1 {
 		w.emit(trace.Event{Kind: trace.DiskStalled, Member: h.id})
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/disk"
+	"github.com/castaway-kv/castaway/raftsim/internal/safety"
 	"github.com/castaway-kv/castaway/raftsim/internal/storage"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/replica"
@@ -305,3 +306,35 @@ func (in Inspector) FileTail(id raft.ID, name string, n int64) []byte {
 
 // CommitIndex returns the highest index that any member knows to be committed.
 func (in Inspector) CommitIndex() raft.Index { return in.world.safety.CommitIndex() }
+
+// HasWorkingLeader reports whether the cluster has a leader that can commit entries: a quorum of members is in its
+// term, runs, and is not partitioned from it. A member whose fsync blocks it for an election timeout does not run.
+func (in Inspector) HasWorkingLeader() bool {
+	w := in.world
+	runs := func(h *host) bool { return h.replica != nil && !h.paused && (!h.stalled || !h.isLongStall) }
+	isOpen := func(from, to raft.ID) bool { return !w.network.IsBlocked(from, to) && w.mayDeliver(from, to) }
+	if w.Leader() == 0 {
+		return false
+	}
+
+	leader, supporters := w.host(w.Leader()), make([]raft.ID, 0, action.MaxMembers)
+	for i := range w.hosts {
+		if h := &w.hosts[i]; runs(h) && h.term == leader.term && isOpen(leader.id, h.id) && isOpen(h.id, leader.id) {
+			supporters = append(supporters, h.id)
+		}
+	}
+	return runs(leader) && safety.IsQuorum(supporters, leader.core().Members())
+}
+
+// MaxLag returns the largest number of committed entries that a member of the cluster has yet to apply. Members that
+// are down don't count.
+func (in Inspector) MaxLag() (lag raft.Index) {
+	w, commit := in.world, in.CommitIndex()
+	for i := range w.hosts {
+		h := &w.hosts[i]
+		if h.replica != nil && h.replica.Applied()+lag < commit && w.safety.Config().IsMember(h.id) {
+			lag = commit - h.replica.Applied()
+		}
+	}
+	return lag
+}

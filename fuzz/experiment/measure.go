@@ -26,16 +26,27 @@ const (
 	Terms
 	// FailedCompares is the number of failed transactions for each successful one.
 	FailedCompares
+	// LeaderChanges is the number of elections that were won, even by the previous leader.
+	LeaderChanges
+	// Downtime is the total time without a leader that can commit; see raftsim.Inspector.HasWorkingLeader.
+	Downtime
+	// TailLatency is like Latency, but the 99th percentile. A pending request counts if it has waited longer.
+	TailLatency
+	// Lag is the largest number of committed entries that a running member had yet to apply.
+	Lag
 	NumMeasures
 )
 
 // MeasureNames has the name of each Measure.
-var MeasureNames = [NumMeasures]string{"no-leader", "write-gap", "latency", "errors", "terms", "failed-compares"}
+var MeasureNames = [NumMeasures]string{
+	"no-leader", "write-gap", "latency", "errors", "terms", "failed-compares",
+	"leader-changes", "downtime", "tail-latency", "lag",
+}
 
 func (m Measure) String() string { return MeasureNames[m] }
 
 // IsTime reports whether the measure's unit is nanoseconds.
-func (m Measure) IsTime() bool { return m <= Latency }
+func (m Measure) IsTime() bool { return m <= Latency || m == Downtime || m == TailLatency }
 
 // million is 1 in millionths, and also a millisecond.
 const million = 1_000_000

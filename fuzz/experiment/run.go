@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/castaway-kv/castaway/fuzz"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raft"
@@ -35,7 +34,8 @@ func Start(s *scenario.Scenario) unit.Time {
 	return 0
 }
 
-// Execute runs s with a seed, with all checks of a single castaway run. It is safe for concurrent use.
+// Execute runs s with a seed. It checks Raft's properties, the history and the expectations, but omits the tests of
+// Castaway itself that fuzz.RunScenario adds, which would take most of the time. It is safe for concurrent use.
 func Execute(s *scenario.Scenario, seed uint64) (r Run) {
 	// A panic is the failure of one seed, whose single run then shows the stack.
 	defer func() {
@@ -45,7 +45,7 @@ func Execute(s *scenario.Scenario, seed uint64) (r Run) {
 	}()
 
 	m := NewMeter(s)
-	result, err := fuzz.RunScenario(s.WithSeed(seed), scenario.Options{AfterStep: m.AfterStep})
+	result, err := scenario.Run(s.WithSeed(seed), scenario.Options{AfterStep: m.AfterStep})
 	if err != nil {
 		return Run{Seed: seed, Failure: err.Error()}
 	}
@@ -80,7 +80,12 @@ type Meter struct {
 	hasLeader bool
 	// term is the highest term so far, and termAtStart the highest before the start.
 	term, termAtStart raft.Term
-	hasSkipped        bool
+	leaderChanges     int64
+	maxLag            raft.Index
+	// downtime is the total up to the latest step, at lastStep. The cluster is down since then, unless isWorking is set.
+	downtime, lastStep unit.Time
+	isWorking          bool
+	hasSkipped         bool
 }
 
 // NewMeter returns a meter for a run of s.
@@ -104,10 +109,26 @@ func (m *Meter) AfterStep(w *raftsim.World) {
 		if e.Kind == trace.RoleChanged {
 			m.term = max(m.term, e.Term)
 		}
+		if e.Kind == trace.RoleChanged && e.Role == raft.Leader && w.Now() >= m.start {
+			m.leaderChanges++
+		}
 	}
 	if w.Now() < m.start {
 		m.termAtStart = m.term
+	} else {
+		m.maxLag = max(m.maxLag, w.Inspector().MaxLag())
 	}
+
+	m.downtime = m.downtimeUntil(w.Now())
+	m.lastStep, m.isWorking = w.Now(), w.Inspector().HasWorkingLeader()
+}
+
+// downtimeUntil returns the total downtime at a time that is not before the latest step.
+func (m *Meter) downtimeUntil(now unit.Time) unit.Time {
+	if m.isWorking || now < m.start {
+		return m.downtime
+	}
+	return m.downtime + now - max(m.lastStep, m.start)
 }
 
 // Values returns the measurements at the end of the run.
@@ -117,17 +138,39 @@ func (m *Meter) Values(w *raftsim.World) (v [NumMeasures]Value) {
 		return v
 	}
 
+	ops := make([]record.Op, w.Record().NumOps())
+	for i := range ops {
+		ops[i] = w.Record().Op(i)
+	}
+	v = MeasureRequests(ops, m.start, w.Now())
+
 	v[NoLeader] = Value{Exact, int64(m.noLeader.longest)}
 	if !m.hasLeader {
 		v[NoLeader] = m.noLeader.openUntil(w.Now())
 	}
-	v[Terms] = Value{Exact, int64(m.term-m.termAtStart) * million}
-
-	t := tally{start: m.start, end: w.Now(), writers: map[string]bool{}}
-	for i := range w.Record().NumOps() {
-		t.add(w.Record().Op(i))
+	v[Downtime] = Value{Exact, int64(m.downtimeUntil(w.Now()))}
+	if !m.isWorking {
+		v[Downtime].Kind = LowerBound
 	}
-	v[WriteGap], v[Latency] = t.writeGap(), t.latency()
+	v[Terms] = Value{Exact, int64(m.term-m.termAtStart) * million}
+	v[LeaderChanges] = Value{Exact, m.leaderChanges * million}
+	v[Lag] = Value{Exact, int64(m.maxLag) * million}
+	return v
+}
+
+// MeasureRequests returns the measures that clients can observe, from start to end. ops must be in the order of their
+// calls. The other measures are empty.
+func MeasureRequests(ops []record.Op, start, end unit.Time) (v [NumMeasures]Value) {
+	t := tally{start: start, end: end, writers: map[string]bool{}}
+	for _, op := range ops {
+		t.add(op)
+	}
+	slices.SortFunc(t.latencies, compareValues)
+	slices.SortFunc(t.waits, compareValues)
+
+	v[WriteGap] = t.writeGap()
+	v[Latency] = cmp.Or(percentile(t.latencies, 50), percentile(t.waits, 50))
+	v[TailLatency] = t.tailLatency()
 	v[Errors], v[FailedCompares] = ratio(t.errors, len(t.latencies)), ratio(t.failedTxns, t.succeededTxns)
 	return v
 }
@@ -221,14 +264,21 @@ func (t *tally) writeGap() Value {
 	for _, at := range t.writes {
 		g.end(at)
 	}
-	// Once the writers have stopped, as they do at `settle`, the lack of writes is no outage.
+	// Once the writers have stopped, the lack of writes is no outage.
 	return g.openUntil(t.lastSetback)
 }
 
-func (t *tally) latency() Value {
-	slices.SortFunc(t.latencies, compareValues)
-	slices.SortFunc(t.waits, compareValues)
-	return cmp.Or(percentile(t.latencies, 50), percentile(t.waits, 50))
+// tailLatency returns the 99th percentile of the latencies. Most runs end with some young requests pending, which say
+// nothing. But one that has already waited longer than the tail of the others belongs to the tail.
+func (t *tally) tailLatency() Value {
+	tail, all := percentile(t.latencies, 99), slices.Clone(t.latencies)
+	for _, wait := range t.waits {
+		if wait.N > tail.N {
+			all = append(all, wait)
+		}
+	}
+	slices.SortFunc(all, compareValues)
+	return percentile(all, 99)
 }
 
 // ratio returns n for each of per. If per is 0, the ratio would be at least n once the first of them came.

@@ -26,17 +26,23 @@ func TestMeasures(t *testing.T) {
 		"disk write 1us sync 1us\nclient A manual timeout 500ms\nclient B manual timeout 100s\nrun 3s\nat 0s timeout S1\n"
 	const swap = `txn --compare 'version("k") = "0"' --then 'put k 1'`
 	for _, c := range []struct{ actions, want string }{
-		{"", "20 ms, -, -, -, 1, -"},
-		{"1s mark m; 1s isolate S1", "0 ms, -, -, -, 0, -"},
-		{"1s mark m; 1s crash S1; 1.5s timeout S2", "520 ms, -, -, -, 1, -"},
-		{"500ms crash S1; 1s mark m; 1.5s timeout S2", "520 ms, -, -, -, 1, -"},
-		{"1s mark m; 2s crash S1 S2; 2.1s timeout S3; 2.2s timeout S3", ">1 s, -, -, -, 2, -"},
-		{"1s mark m; 1s client A@S1 put k 1; 2s client A@S1 get k", "0 ms, 40 ms, 40 ms, 0%, 0, -"},
-		{"2s mark m; 2.6s client A@S1 put k 1", "0 ms, 640 ms, 40 ms, 0%, 0, -"},
-		{"1s mark m; 1s client A@S1 " + swap + "; 2010ms client A@S1 " + swap, "0 ms, >1 s, 40 ms, 0%, 0, 1"},
-		{"500ms client A@S1 put k 1; 1s mark m; 2s client A@S1 " + swap, "0 ms, >1 s, 40 ms, 0%, 0, >1"},
-		{"1s mark m; 1s isolate S1; 1s client A@S1 put k 1", "0 ms, >500 ms, error, 100%, 0, -"},
-		{"1s mark m; 1s isolate S1; 2s client B@S1 put k 1", "0 ms, >2 s, >1 s, -, 0, -"},
+		{"", "20 ms, -, -, -, 1, -, 1, 20 ms, -, 0"},
+		{"1s mark m; 1s isolate S1", "0 ms, -, -, -, 0, -, 0, >2 s, -, 0"},
+		{"1s mark m; 1s crash S1; 1.5s timeout S2", "520 ms, -, -, -, 1, -, 1, 520 ms, -, 0"},
+		{"500ms crash S1; 1s mark m; 1.5s timeout S2", "520 ms, -, -, -, 1, -, 1, 520 ms, -, 0"},
+		{"1s mark m; 2s crash S1 S2; 2.1s timeout S3; 2.2s timeout S3", ">1 s, -, -, -, 2, -, 0, >1 s, -, 0"},
+		{"1s mark m; 1s client A@S1 put k 1; 2s client A@S1 get k", "0 ms, 40 ms, 40 ms, 0%, 0, -, 0, 0 ms, 40 ms, 1"},
+		{"2s mark m; 2.6s client A@S1 put k 1", "0 ms, 640 ms, 40 ms, 0%, 0, -, 0, 0 ms, 40 ms, 1"},
+		{"1s mark m; 1s client A@S1 " + swap + "; 2010ms client A@S1 " + swap, "0 ms, >1 s, 40 ms, 0%, 0, 1, 0, 0 ms, 40 ms, 1"},
+		{"500ms client A@S1 put k 1; 1s mark m; 2s client A@S1 " + swap, "0 ms, >1 s, 40 ms, 0%, 0, >1, 0, 0 ms, 40 ms, 1"},
+		{"1s mark m; 1s isolate S1; 1s client A@S1 put k 1", "0 ms, >500 ms, error, 100%, 0, -, 0, >2 s, error, 0"},
+		{"1s mark m; 1s isolate S1; 2s client B@S1 put k 1", "0 ms, >2 s, >1 s, -, 0, -, 0, >2 s, >1 s, 0"},
+		{"1s mark m; 1s isolate S1; 1.2s heal; 2s pause S2 S3; 2.3s resume", "0 ms, -, -, -, 0, -, 0, 500 ms, -, 0"},
+		{"1s mark m; 1s isolate S3; 1.1s timeout S3; 1.2s timeout S3", "0 ms, -, -, -, 2, -, 0, 0 ms, -, 0"},
+		{
+			"1s mark m; 1s isolate S3; 1s client A@S1 put k 1; 1s client A@S1 put k 2; 2s pause S2; 2s client B@S1 get k",
+			"0 ms, 40 ms, 40 ms, 0%, 0, -, 0, >1 s, >1 s, 2",
+		},
 	} {
 		text := cluster
 		if c.actions != "" {

@@ -60,7 +60,7 @@ func percentile(sorted []Value, percent int64) Value {
 // Columns names the cells of [Run.Cells].
 var Columns = []string{
 	"variant", "seed", "ok", "no_leader_ms", "no_leader_unfinished", "write_gap_ms", "write_gap_unfinished",
-	"latency_ms", "errors", "terms", "failed_compares",
+	"latency_ms", "errors", "terms", "failed_compares", "leader_changes", "downtime_ms", "tail_latency_ms", "lag",
 }
 
 // Cells returns the run as a row of CSV, without rounding. A lower bound without a column for that begins with >.

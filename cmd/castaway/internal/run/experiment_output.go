@@ -49,11 +49,15 @@ func (r *results) writeCSV(w io.Writer) error {
 	return table.Error()
 }
 
-// measures returns the one that was asked for, or else those for which some run has a value.
+// extraMeasures are printed only on request, to keep the output short.
+var extraMeasures = []experiment.Measure{experiment.TailLatency, experiment.Downtime, experiment.Lag, experiment.Terms}
+
+// measures returns the one that was asked for, or else the usual ones for which some run has a value.
 func (r *results) measures() (list []experiment.Measure) {
 	for m := range experiment.NumMeasures {
 		hasValue := func(run experiment.Run) bool { return run.Values[m].Kind != experiment.Empty }
-		if r.measure == m.String() || (r.measure == "" && r.count(hasValue) > 0) {
+		isUsual := !slices.Contains(extraMeasures, m) && r.count(hasValue) > 0
+		if r.measure == m.String() || (r.measure == "" && isUsual) {
 			list = append(list, m)
 		}
 	}
@@ -79,6 +83,9 @@ func (r *results) formatTables() string {
 			rows = append(rows, row)
 		}
 		text += formatRows(rows) + "\n"
+	}
+	if r.measure == "" {
+		text += "more with --measure: " + syntax.OneOf(syntax.Names(extraMeasures)) + "\n"
 	}
 	return text
 }

@@ -42,6 +42,34 @@ export const measures: readonly Measure[] = [
     suffix: "failed compares per success",
     unfinished: ["no", "success"],
   },
+  {
+    name: "leader-changes",
+    title: "Changes of leader",
+    unit: "count",
+    suffix: "changes of leader",
+    unfinished: ["no", "result"],
+  },
+  {
+    name: "downtime",
+    title: "Total downtime",
+    unit: "time",
+    suffix: "of downtime",
+    unfinished: ["still", "down"],
+  },
+  {
+    name: "tail-latency",
+    title: "Tail latency",
+    unit: "time",
+    suffix: "for the slowest 1% of requests",
+    unfinished: ["no", "result"],
+  },
+  {
+    name: "lag",
+    title: "Follower's lag",
+    unit: "count",
+    suffix: "entries behind",
+    unfinished: ["no", "result"],
+  },
 ];
 
 export const formatCount = (n: number) => n.toLocaleString("en");
