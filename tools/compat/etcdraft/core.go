@@ -145,10 +145,15 @@ func (c *Core) handleInput(input raft.Input) {
 	}
 }
 
-// propose appends a command if this member is the leader. Followers do not forward proposals: MsgProp has neither a
-// term nor an ID, so it could take effect late or twice.
+// propose appends a command if this member is the leader, and otherwise forwards it if Options.Forward is set. It does
+// not let RawNode forward it: MsgProp has neither a term nor an ID, so it could take effect late or twice.
 func (c *Core) propose(in raft.Propose) {
-	if c.requireLeader(in.Request) {
+	if leader := c.Leader(); c.config.Options.Forward && leader != 0 && leader != c.config.ID {
+		m := &raft.ForwardProposal{
+			Term: c.Term(), Leader: leader, Request: in.Request, Data: in.Data, Number: in.Request.Sequence,
+		}
+		c.out.Sends = append(c.out.Sends, raft.Send{To: leader, Message: m})
+	} else if c.requireLeader(in.Request) {
 		c.append(in.Request, &pb.Entry{Data: encodeCommand(in.Request, in.Data)})
 	}
 }
@@ -262,6 +267,14 @@ func (c *Core) receive(senderID raft.ID, m raft.Message) {
 		return
 	case *raft.AppendEntriesReply:
 		c.recordFollowerApplied(senderID, m)
+	case *raft.ForwardProposal:
+		// A follower that forwards a proposal relies on it being appended at most once, and only in term m.Term.
+		if m.Term == c.Term() && c.Role() == raft.Leader && !c.forwarded[m.Request] {
+			c.forwarded[m.Request] = true
+			entries := []*pb.Entry{{Data: encodeCommand(m.Request, m.Data)}}
+			c.stepNode(&pb.Message{Type: pb.MsgProp.Enum(), From: new(uint64(senderID)), Entries: entries})
+		}
+		return
 	case *raft.ReadIndex:
 		c.requestReadIndex(toEtcd(senderID, c.config.ID, m))
 		return

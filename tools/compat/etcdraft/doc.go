@@ -36,8 +36,8 @@
 //
 // # Differences from etcd's server
 //
-// Followers forward reads, but not proposals. MsgProp has neither a term nor an ID, so a duplicated or delayed one
-// could take effect twice, or after the client has received a definite error. A snapshot is sent in one message.
+// Followers forward proposals in our way. MsgProp has neither a term nor an ID, so a duplicated or delayed one could
+// take effect twice, or after the client has received a definite error. A snapshot is sent in one message.
 //
 // # Mixed clusters
 //

@@ -38,13 +38,6 @@ func (c *Core) receiveFromCastaway(senderID raft.ID, m raft.Message) {
 		if m.Match > 0 {
 			c.receive(senderID, &raft.AppendEntriesReply{Term: m.Term, Success: true, Match: m.Match})
 		}
-	case *raft.ForwardProposal:
-		// A follower that forwards a proposal relies on it being appended at most once, and only in term m.Term.
-		if m.Term == c.Term() && c.Role() == raft.Leader && !c.forwarded[m.Request] {
-			c.forwarded[m.Request] = true
-			entries := []*pb.Entry{{Data: encodeCommand(m.Request, m.Data)}}
-			c.stepNode(&pb.Message{Type: pb.MsgProp.Enum(), From: new(uint64(senderID)), Entries: entries})
-		}
 	default:
 		c.receive(senderID, m)
 	}
