@@ -12,10 +12,8 @@ func (n *Node) Clone() *Node {
 
 	c.lead.progress = slices.Clone(n.lead.progress)
 	for i := range c.lead.progress {
-		c.lead.progress[i].window.segments = slices.Clone(n.lead.progress[i].window.segments)
+		c.lead.progress[i].inflight = slices.Clone(n.lead.progress[i].inflight)
 	}
-	c.earlyEntries = slices.Clone(n.earlyEntries)
-	c.incoming.earlyChunks = slices.Clone(n.incoming.earlyChunks)
 	c.reads.queue = slices.Clone(n.reads.queue)
 	c.reads.forwarded = slices.Clone(n.reads.forwarded)
 

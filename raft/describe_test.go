@@ -56,6 +56,10 @@ func describe(m raft.Message) string {
 		return text + fmt.Sprintf("%s, bytes %d to %d%s", describeSnapshot(m.Snapshot), m.Offset, m.Offset+m.Length, formatRound(m.Round))
 	case *raft.InstallSnapshotReply:
 		return text + formatSnapshotReply(m) + formatReplyHeader(m.ReplyHeader)
+	case *raft.Ping:
+		return strings.TrimSuffix(text, ", ") + formatRound(m.Round)
+	case *raft.PingReply:
+		return strings.TrimSuffix(text, ", ") + formatReplyHeader(m.ReplyHeader)
 	case *raft.TimeoutNow:
 		return strings.TrimSuffix(text, ", ")
 	case *raft.ForwardProposal:
@@ -78,9 +82,6 @@ func formatGranted(yes bool) string {
 // formatReplyHeader formats the round and the loss flag, if they are set.
 func formatReplyHeader(e raft.ReplyHeader) string {
 	text := formatRound(e.Round)
-	if e.Buffered {
-		text += ", buffered"
-	}
 	if e.Lost {
 		text += fmt.Sprintf(", incarnation %d has lost entries", e.Incarnation)
 	}

@@ -27,9 +27,9 @@
 //
 // # Reading the source
 //
-// Start with Step in node.go. Then election.go is §5.2, replication.go and quorum.go are §5.3 and §5.4, membership.go
-// is §6, snapshot.go is §7, and read.go is §8. A comment such as "AppendEntries 3" cites a numbered step of that RPC's
-// receiver in Figure 2 or 13.
+// Start with Step in node.go. Then election.go and heartbeat.go are §5.2. For §5.3 and §5.4, replication.go sends
+// entries, follower.go receives them, and quorum.go commits them. membership.go is §6, snapshot.go is §7, and read.go
+// is §8. A comment such as "AppendEntries 3" cites a numbered step of that RPC's receiver in Figure 2 or 13.
 //
 // The decisions on which safety depends are calls to [Rules], so that a simulation can inject a bug there.
 // [StandardRules] has the correct versions, one line each. Branches marked "only with an injected bug" are not Raft.
@@ -40,6 +40,12 @@
 // has a number, counted from 1 in each incarnation of the member, and every send names in After the write that it
 // must wait for. The driver reports completed writes with the input Written. It may send a message late, even in a
 // later term, but always unchanged.
+//
+// # The transport
+//
+// Messages may be lost, duplicated and reordered. But each loss or reordering makes the leader repeat all entries in
+// flight, so use ordered connections, such as TCP. Use two for each peer: one for [AppendEntries], [InstallSnapshot]
+// and [ForwardProposal], and one for all other messages, so that those never wait behind data.
 //
 // # Time and randomness
 //

@@ -21,7 +21,6 @@ func (n *Node) Hash() uint64 {
 	n.lead.hash(&h)
 	n.reads.hash(&h)
 	n.incoming.hash(&h)
-	h.String(fmt.Sprint(n.earlyEntries))
 	hashUints(&h, n.numForwarded, uint64(len(n.forwards)))
 	for _, o := range n.forwards {
 		hashUints(&h, uint64(o.member), uint64(o.incarnation), o.next, uint64(len(o.gaps)))
@@ -74,9 +73,9 @@ func (l *leaderState) hash(h *mix.Hash) {
 func (p *progress) hash(h *mix.Hash) {
 	hashUints(h, uint64(p.id), uint64(p.match), uint64(p.next), uint64(p.state), boolToUint(p.paused),
 		uint64(p.sentCommit), p.ackedRound, uint64(p.ackedSendTime), uint64(p.lastContact), uint64(p.incarnation),
-		p.offset, uint64(p.offsetAt), boolToUint(p.isUnreadable))
+		p.offset, uint64(p.chunkSentAt), uint64(p.backtrackedAt), boolToUint(p.isUnreadable))
 	p.pendingSnapshot.hash(h)
-	h.String(fmt.Sprint(p.window))
+	h.String(fmt.Sprint(p.inflight))
 }
 
 func (r *readState) hash(h *mix.Hash) {
@@ -97,7 +96,6 @@ func (r *readState) hash(h *mix.Hash) {
 func (x *incomingSnapshot) hash(h *mix.Hash) {
 	x.snapshot.hash(h)
 	hashUints(h, x.offset, uint64(x.from))
-	h.String(fmt.Sprint(x.earlyChunks))
 }
 
 func (s *Snapshot) hash(h *mix.Hash) {

@@ -117,7 +117,7 @@ func (n *Node) checkFollowers() *Violation {
 	last := n.log.last.Index
 	for i := range n.lead.progress {
 		p := &n.lead.progress[i]
-		hasBytesWithoutMessages := len(p.window.segments) == 0 && p.window.payload != 0
+		hasBytesWithoutMessages := len(p.inflight) == 0 && p.inflightBytes != 0
 		switch {
 		case p.match >= p.next || p.match > last:
 			return newViolation(5, "ProgressInLog", "member %d: match %d, next %d, last %d",
@@ -125,9 +125,9 @@ func (n *Node) checkFollowers() *Violation {
 		case p.offset > p.pendingSnapshot.Size:
 			return newViolation(12, "PieceInSnapshot", "sent %d of %d bytes to member %d",
 				p.offset, p.pendingSnapshot.Size, p.id)
-		case p.window.payload < 0 || hasBytesWithoutMessages:
+		case p.inflightBytes < 0 || hasBytesWithoutMessages:
 			return newViolation(13, "BytesCounted", "%d bytes in %d messages to %d",
-				p.window.payload, len(p.window.segments), p.id)
+				p.inflightBytes, len(p.inflight), p.id)
 		}
 	}
 

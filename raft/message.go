@@ -53,8 +53,6 @@ type AppendEntries struct {
 	Round uint64
 	// Sent is the send time by the leader's clock. If a quorum replies, the leader's read lease starts at this time.
 	Sent time.Duration
-	// Bulk asks the follower to keep the entries if they arrive before earlier ones, because many are in flight.
-	Bulk bool
 }
 
 // AppendEntriesReply is the reply to AppendEntries.
@@ -71,6 +69,20 @@ type AppendEntriesReply struct {
 	ReplyHeader
 }
 
+// Ping is a heartbeat that says nothing about the log, like etcd's MsgHeartbeat, so it may overtake entries and chunks.
+// A leader sends it to a follower that is far behind. The fields are those of AppendEntries.
+type Ping struct {
+	Term  Term
+	Round uint64
+	Sent  time.Duration
+}
+
+// PingReply is the reply to Ping.
+type PingReply struct {
+	Term Term
+	ReplyHeader
+}
+
 // ReplyHeader holds the fields that all replies to a leader have.
 type ReplyHeader struct {
 	// Round and Sent echo the request's ReadIndex heartbeat round and send time.
@@ -80,8 +92,6 @@ type ReplyHeader struct {
 	Incarnation Incarnation
 	// Lost is set if the replying member's disk has lost log entries that it has not received again yet.
 	Lost bool
-	// Buffered is set if the request's entries or chunk came too early, and the member keeps them for later.
-	Buffered bool
 }
 
 // InstallSnapshot carries one chunk of a snapshot (Figure 13). Without data it is a heartbeat.
@@ -102,8 +112,8 @@ type InstallSnapshotReply struct {
 	Term Term
 	// Checksum identifies the snapshot.
 	Checksum uint64
-	// Start echoes InstallSnapshot.Offset. Offset is where the next chunk must start.
-	Start, Offset uint64
+	// Offset is where the next chunk must start.
+	Offset uint64
 	// Match is 0 until the snapshot is installed. Then it is the last index up to which the log
 	// agrees with the leader's.
 	Match Index
@@ -205,6 +215,12 @@ func (m *ReadIndex) MessageTerm() Term { return m.Term }
 // MessageTerm implements Message.
 func (m *ReadIndexReply) MessageTerm() Term { return m.Term }
 
+// MessageTerm implements Message.
+func (m *Ping) MessageTerm() Term { return m.Term }
+
+// MessageTerm implements Message.
+func (m *PingReply) MessageTerm() Term { return m.Term }
+
 func (*RequestVote) isMessage()          {}
 func (*RequestVoteReply) isMessage()     {}
 func (*RequestPreVote) isMessage()       {}
@@ -217,3 +233,5 @@ func (*TimeoutNow) isMessage()           {}
 func (*ForwardProposal) isMessage()      {}
 func (*ReadIndex) isMessage()            {}
 func (*ReadIndexReply) isMessage()       {}
+func (*Ping) isMessage()                 {}
+func (*PingReply) isMessage()            {}

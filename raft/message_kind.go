@@ -22,16 +22,19 @@ const (
 	KindInstallSnapshot
 	KindInstallSnapshotReply
 	KindTimeoutNow
+	KindPing
+	KindPingReply
 )
 
 // NumMessageKinds is the number of message kinds.
-const NumMessageKinds = int(KindTimeoutNow) + 1
+const NumMessageKinds = int(KindPingReply) + 1
 
 func (k MessageKind) String() string {
 	return [...]string{
 		"RequestVote", "RequestVoteReply", "RequestPreVote", "RequestPreVoteReply",
 		"AppendEntries", "AppendEntriesReply",
 		"ForwardProposal", "ReadIndex", "ReadIndexReply", "InstallSnapshot", "InstallSnapshotReply", "TimeoutNow",
+		"Ping", "PingReply",
 	}[k]
 }
 
@@ -71,6 +74,10 @@ func KindOf(m Message) MessageKind {
 		return KindInstallSnapshotReply
 	case *TimeoutNow:
 		return KindTimeoutNow
+	case *Ping:
+		return KindPing
+	case *PingReply:
+		return KindPingReply
 	}
 	panic("raft: unknown message")
 }

@@ -37,8 +37,6 @@ type Node struct {
 	reads    readState
 	forwards forwardTracker
 	incoming incomingSnapshot
-	// earlyEntries holds messages from the leader of this term that don't continue the log yet.
-	earlyEntries reorderBuffer[AppendEntries]
 	// numForwarded counts the proposals that this member has forwarded to a leader since it last started.
 	numForwarded uint64
 
@@ -186,6 +184,10 @@ func (n *Node) receive(from ID, m Message) {
 		n.handleAppendEntries(from, m)
 	case *AppendEntriesReply:
 		n.handleAppendEntriesReply(from, m)
+	case *Ping:
+		n.handlePing(from, m)
+	case *PingReply:
+		n.handlePingReply(from, m)
 	case *InstallSnapshot:
 		n.handleInstallSnapshot(from, m)
 	case *InstallSnapshotReply:
@@ -260,9 +262,6 @@ func (n *Node) setTermVote(term Term, vote ID) {
 		n.write(TermVote{n.term, vote}) // only with an injected bug
 	}
 
-	if term != n.term {
-		n.earlyEntries = nil
-	}
 	n.term, n.vote = term, vote
 	if k := len(n.out.Writes); k > 0 && n.out.Writes[k-1].Number == n.termWrite {
 		n.out.Writes[k-1].Record = TermVote{term, vote} // the driver has not seen this write yet

@@ -1,6 +1,9 @@
 package raft
 
-import "time"
+import (
+	"slices"
+	"time"
+)
 
 // progress is what a leader knows about one other member (Figure 2, nextIndex and matchIndex).
 type progress struct {
@@ -10,10 +13,14 @@ type progress struct {
 	// next is the index of the next log entry to send to the follower.
 	next  Index
 	state progressState
-	// paused is set while a probe awaits a reply.
+	// paused is set while a probe or a snapshot chunk is in flight.
 	paused bool
-	// window holds the messages in flight, except for a probe that is cheap enough for heartbeats to repeat it.
-	window window
+	// backtrackedAt is when a rejection last lowered next.
+	backtrackedAt time.Duration
+	// inflight lists the batches of entries that were sent while replicating and are not acknowledged, oldest first.
+	inflight []inflightAppend
+	// inflightBytes is the total payload of those batches (invariant 13).
+	inflightBytes int
 	// sentCommit is the highest commit index sent to the member.
 	sentCommit Index
 	// ackedRound is the highest ReadIndex heartbeat round that the follower has acknowledged.
@@ -26,12 +33,18 @@ type progress struct {
 	incarnation Incarnation
 	// pendingSnapshot is the snapshot being sent to the follower. It stays set until the follower has caught up.
 	pendingSnapshot Snapshot
-	// offset counts the bytes of the snapshot that the follower has. It never exceeds the file's size (invariant 12).
+	// offset is how many bytes of the snapshot the follower has. It never exceeds the file's size (invariant 12).
 	offset uint64
-	// offsetAt is when offset last grew.
-	offsetAt time.Duration
+	// chunkSentAt is when the last chunk with data of this transfer was sent, or 0.
+	chunkSentAt time.Duration
 	// isUnreadable is set if the driver has failed to read a snapshot since this transfer began.
 	isUnreadable bool
+}
+
+// inflightAppend is an unacknowledged message with entries.
+type inflightAppend struct {
+	last  Index
+	bytes int
 }
 
 // progressState is a leader's replication mode for one follower: probing, pipelining entries, or sending a snapshot.
@@ -44,7 +57,7 @@ const (
 	// replicating: entries are sent without waiting for replies, up to the limits in Config (thesis §10.2.2).
 	replicating
 	// snapshotting: the leader's log no longer contains the entries that the member needs, so a
-	// snapshot is sent in chunks.
+	// snapshot is sent, one chunk at a time.
 	snapshotting
 )
 
@@ -52,22 +65,25 @@ func (s progressState) String() string {
 	return [...]string{"probe", "replicate", "snapshot"}[s]
 }
 
-// advanceMatch records that the follower's log matches up to index r.received, and resumes pipelining. A follower that
-// still needs entries before firstIndex, the start of the leader's log, keeps receiving its snapshot.
-func (p *progress) advanceMatch(c *Config, r receipt, firstIndex Index, now time.Duration) {
-	p.match = max(p.match, Index(r.received))
-	p.next = max(p.next, p.match+1)
-	if p.state == snapshotting {
-		if p.next < firstIndex {
-			return // a reply to a message from before the snapshot
-		}
-		p.window.reset()
+// advanceMatch records that the follower's log matches up to matchIndex, and resumes pipelining. A follower that still
+// needs entries before firstIndex, the start of the leader's log, keeps receiving its snapshot.
+func (p *progress) advanceMatch(matchIndex, firstIndex Index) {
+	p.match = max(p.match, matchIndex)
+	p.next = max(p.next, matchIndex+1)
+	if p.state == snapshotting && p.next < firstIndex {
+		return // a reply to a message from before the snapshot
 	}
 
 	p.state = replicating
 	p.paused = false
-	p.window.acknowledge(c, r, now)
-	p.next = max(p.next, Index(p.window.end())+1) // a probe may still be in flight
+
+	// The acknowledged messages no longer count for flow control.
+	k := 0
+	for k < len(p.inflight) && p.inflight[k].last <= matchIndex {
+		p.inflightBytes -= p.inflight[k].bytes
+		k++
+	}
+	p.inflight = slices.Delete(p.inflight, 0, k)
 }
 
 // becomeProbing stops pipelining, and probes backward from nextIndex for the last entry that both logs share.
@@ -75,7 +91,8 @@ func (p *progress) becomeProbing(nextIndex Index) {
 	p.next = max(p.match+1, nextIndex)
 	p.state = probing
 	p.paused = false
-	p.window.reset()
+	p.inflight = p.inflight[:0]
+	p.inflightBytes = 0
 }
 
 // becomeSnapshotting starts sending a snapshot.
@@ -83,40 +100,29 @@ func (p *progress) becomeSnapshotting(s Snapshot) {
 	p.becomeProbing(p.next)
 	p.state = snapshotting
 	p.pendingSnapshot = s
-	p.offset = 0
+	p.offset, p.chunkSentAt = 0, 0
 	p.isUnreadable = false
 }
 
-// trackSent records an AppendEntries with entries, for flow control.
-func (p *progress) trackSent(s segment) {
-	if p.state == replicating || s.size > maxCheapBytes {
-		p.window.add(s)
-	}
-	if p.state == probing {
-		p.paused = true
-		return
-	}
-
+// trackSent records, for flow control, an in-flight AppendEntries that ends at lastIndex.
+func (p *progress) trackSent(lastIndex Index, payloadBytes int) {
 	// Assume that the message arrives, so that the next one need not wait for its reply (thesis §10.2.2).
-	p.next = Index(s.end) + 1
+	p.next = lastIndex + 1
+	p.inflight = append(p.inflight, inflightAppend{lastIndex, payloadBytes})
+	p.inflightBytes += payloadBytes
 }
 
-// canSend reports whether flow control allows another message with data to this follower. The window may exceed
-// what the link needs by extraBytes.
-func (p *progress) canSend(c *Config, extraBytes int) bool {
-	inflight := len(p.window.segments)
-	isCongested := int64(p.window.size-extraBytes) >= p.window.maxBytes(c)
-	if p.paused || isCongested || (c.Options.StopAndWait && inflight > 0) {
-		return false
+// canSend reports whether flow control allows another probe or batch of entries to this follower.
+func (p *progress) canSend(c *Config) bool {
+	switch {
+	case p.state != replicating:
+		return !p.paused
+	case c.Options.StopAndWait:
+		return len(p.inflight) == 0
+	default:
+		return len(p.inflight) < c.MaxInflight && p.inflightBytes < c.MaxInflightBytes
 	}
-	return inflight < c.MaxInflight && p.window.payload < c.MaxInflightBytes
 }
-
-// hasCheapProbe reports whether the follower has yet to reply to a probe that heartbeats repeat.
-func (p *progress) hasCheapProbe() bool { return p.paused && len(p.window.segments) == 0 }
-
-// nextOffset returns the byte at which the next chunk of the snapshot starts.
-func (p *progress) nextOffset() uint64 { return max(p.offset, p.window.end()) }
 
 // observeIncarnation records the follower's restart count from a reply, and returns false if the reply predates a
 // restart. A restarted follower is probed from scratch, because its disk may have lost acknowledged entries.

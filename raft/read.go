@@ -144,13 +144,18 @@ func (n *Node) startRound() {
 	}
 
 	// Step 3. Rounds follow each other as fast as the quickest majority replies, which can be too much for the links to
-	// the others. So a round repeats no data, and skips followers that are far behind.
+	// the others. So a round repeats no data, and skips followers that owe many replies.
 	replacesHeartbeat := true
 	for i := range n.lead.progress {
 		p := &n.lead.progress[i]
-		isSkipped := n.lead.round-p.ackedRound > maxUnackedRounds
-		replacesHeartbeat = replacesHeartbeat && !isSkipped && !p.paused
-		if !isSkipped {
+		switch {
+		case n.lead.round-p.ackedRound > maxUnackedRounds:
+			replacesHeartbeat = false
+		case n.isFarBehind(p):
+			replacesHeartbeat = false // a ping reveals no lost entries
+			n.sendPing(p)
+		default:
+			replacesHeartbeat = replacesHeartbeat && !p.paused // only a real heartbeat repeats a probe
 			n.sendHeartbeat(p)
 		}
 	}

@@ -7,8 +7,6 @@ type incomingSnapshot struct {
 	offset uint64
 	// from is the leader that is sending the snapshot.
 	from ID
-	// earlyChunks holds chunks that start after offset.
-	earlyChunks reorderBuffer[string]
 }
 
 // handleSnapshotTaken compacts the log after a local snapshot (§7). It persists a checkpoint record (Base), which
@@ -77,25 +75,22 @@ func (n *Node) compact(i Index) {
 	n.configurations = n.configurations[n.findConfiguration(n.log.base.Index):]
 }
 
-// sendSnapshot sends follower p as many chunks as flow control allows. A transfer that is making progress
+// sendSnapshot sends follower p the next chunk, unless one is in flight. A transfer that is making progress
 // switches to a newer snapshot only if it must.
 func (n *Node) sendSnapshot(p *progress) {
 	outdated := !n.isReceiving(p) && !p.pendingSnapshot.sameFile(&n.snapshot)
 	if p.state != snapshotting || outdated || n.mustSwitchSnapshot(p) {
 		p.becomeSnapshotting(n.snapshot)
+		if n.snapshot.Size > maxProbeBytes {
+			// Probe with an empty chunk first. The follower may be down, or have a part of the file already.
+			n.sendChunk(p, 0)
+			p.paused = true
+		}
 	}
 
-	for start := p.nextOffset(); start < p.pendingSnapshot.Size && p.canSend(&n.config, 0); start = p.nextOffset() {
-		size := min(n.config.MaxChunk, p.window.messageBytes(&n.config))
-		length := min(uint64(size), p.pendingSnapshot.Size-start)
-		hasJustReplied := p.lastContact == n.now
-		if start == 0 && !hasJustReplied { // the follower may be down, so probe with a small chunk
-			n.sendChunk(p, 0, min(length, maxCheapBytes))
-			p.paused = true
-			return
-		}
-		n.sendChunk(p, start, length)
-		p.window.add(segment{start: start, end: start + length, payload: int(length), size: int(length), sentAt: n.now})
+	if !p.paused && p.offset < p.pendingSnapshot.Size {
+		p.paused, p.chunkSentAt = true, n.now
+		n.sendChunk(p, n.config.MaxChunk)
 	}
 }
 
@@ -115,10 +110,11 @@ func (n *Node) handleSnapshotUnreadable() {
 	}
 }
 
-// sendChunk sends follower p a part of its snapshot.
-func (n *Node) sendChunk(p *progress, offset, length uint64) {
+// sendChunk sends follower p up to maxBytes of its snapshot. An empty chunk only asks how much has arrived.
+func (n *Node) sendChunk(p *progress, maxBytes int) {
+	length := min(uint64(maxBytes), p.pendingSnapshot.Size-p.offset)
 	n.send(p.id, &InstallSnapshot{
-		Term: n.term, Snapshot: p.pendingSnapshot, Offset: offset, Length: length, Round: n.lead.round, Sent: n.now,
+		Term: n.term, Snapshot: p.pendingSnapshot, Offset: p.offset, Length: length, Round: n.lead.round, Sent: n.now,
 	})
 }
 
@@ -177,7 +173,7 @@ func (m *InstallSnapshot) wellFormed() bool {
 	return validChunk && validLast && s.Members.Validate() == nil
 }
 
-// receiveChunk passes m's snapshot chunk to the driver once all earlier bytes have come, and replies with the next
+// receiveChunk passes m's snapshot chunk to the driver if it continues the file, and replies with the next
 // offset. An interrupted transfer of the same file resumes, even under another leader.
 func (n *Node) receiveChunk(from ID, m *InstallSnapshot, header ReplyHeader) {
 	// InstallSnapshot 2: a chunk of another snapshot starts a new file.
@@ -187,22 +183,14 @@ func (n *Node) receiveChunk(from ID, m *InstallSnapshot, header ReplyHeader) {
 	}
 	in.from = from
 
-	// InstallSnapshot 3: write the data at its offset. The driver can only append, so a chunk after a gap has to wait.
-	// An empty chunk counts only if it is the whole file.
-	chunk := piece[string]{m.Offset, m.Offset + m.Length, len(m.Data), m.Data}
-	if chunk.start > in.offset && m.Length > 0 {
-		header.Buffered = in.earlyChunks.add(&n.config, chunk)
-	}
-	isNext := (chunk.start <= in.offset && in.offset < chunk.end) || m.Snapshot.Size == 0
-	for ; isNext; chunk, isNext = in.earlyChunks.take(in.offset) {
-		n.out.Chunks = append(n.out.Chunks, Chunk{m.Snapshot, in.offset, chunk.data[in.offset-chunk.start:]})
-		in.offset = chunk.end
+	// InstallSnapshot 3: write the data at its offset. An empty chunk counts only if it is the whole file.
+	if m.Offset == in.offset && (m.Length > 0 || m.Snapshot.Size == 0) {
+		n.out.Chunks = append(n.out.Chunks, Chunk{m.Snapshot, m.Offset, m.Data})
+		in.offset += m.Length
 	}
 
 	// InstallSnapshot 4: reply, and wait for more chunks.
-	n.send(from, &InstallSnapshotReply{
-		Term: n.term, Checksum: m.Snapshot.Checksum, Start: m.Offset, Offset: in.offset, ReplyHeader: header,
-	})
+	n.replySnapshot(from, &m.Snapshot, in.offset, 0, header)
 }
 
 // handleSnapshotReceived installs a snapshot once its whole file is durable. The reply echoes no heartbeat round,
@@ -266,7 +254,7 @@ func (n *Node) replySnapshot(leaderID ID, s *Snapshot, nextOffset uint64, matchI
 	n.sendAfter(leaderID, reply, n.log.writeCovering(min(matchIndex, n.log.last.Index)))
 }
 
-// handleInstallSnapshotReply sends further chunks, or resumes log replication if the snapshot is installed.
+// handleInstallSnapshotReply sends the next chunk, or resumes log replication if the snapshot is installed.
 func (n *Node) handleInstallSnapshotReply(from ID, m *InstallSnapshotReply) {
 	p := n.acceptReply(from, m.Term, m.Match, m.ReplyHeader)
 	if p == nil {
@@ -275,44 +263,16 @@ func (n *Node) handleInstallSnapshotReply(from ID, m *InstallSnapshotReply) {
 
 	switch {
 	case m.Match > 0:
-		p.advanceMatch(&n.config, receipt{received: uint64(m.Match)}, n.log.first(), n.now)
+		p.advanceMatch(m.Match, n.log.first())
 	case p.state == snapshotting && m.Checksum == p.pendingSnapshot.Checksum && m.Offset <= p.pendingSnapshot.Size:
-		n.advanceSnapshot(p, receipt{m.ReplyHeader, m.Start, m.Offset})
+		// Continue if the chunk in flight has arrived, or if a heartbeat that followed it shows that it has not. Other
+		// replies are duplicates, or older than the chunk. If they released one too, the chunks would multiply.
+		if m.Offset > p.offset || m.Sent > p.chunkSentAt {
+			p.offset, p.paused = m.Offset, false
+		}
 	default:
 		n.ignore(Stale)
 	}
 
 	n.afterReply(p)
-}
-
-// advanceSnapshot records how much of its snapshot follower p has, and sends lost chunks again.
-func (n *Node) advanceSnapshot(p *progress, r receipt) {
-	switch {
-	case r.received > p.offset:
-		p.offset, p.offsetAt = r.received, n.now
-	case r.received < p.offset && r.Sent > p.offsetAt:
-		// This is no late reply: the follower has discarded the file, for example because it was damaged.
-		p.becomeSnapshotting(n.snapshot)
-		return
-	}
-	p.paused = false
-	p.window.acknowledge(&n.config, r, n.now)
-
-	if n.mustSwitchSnapshot(p) {
-		p.becomeSnapshotting(n.snapshot)
-		return
-	}
-
-	if p.window.hasVanished(r.received, r.Sent-n.config.MinElectionTimeout) {
-		p.window.reset()
-		return
-	}
-
-	lost, needsCheck := p.window.findLost(r, n.now)
-	for _, s := range lost {
-		n.sendChunk(p, s.start, s.end-s.start)
-	}
-	if needsCheck {
-		n.sendHeartbeat(p)
-	}
 }

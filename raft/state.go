@@ -78,7 +78,7 @@ func (n *Node) State() State {
 	for i := range n.lead.progress {
 		p := &n.lead.progress[i]
 		s.Followers = append(s.Followers,
-			FollowerState{p.id, p.incarnation, p.match, p.next, p.state.String(), len(p.window.segments)})
+			FollowerState{p.id, p.incarnation, p.match, p.next, p.state.String(), len(p.inflight)})
 	}
 	return s
 }

@@ -40,7 +40,7 @@ func (t Topic) impossible() map[string]string {
 func (d delivery) whyImpossible() string {
 	kind, term, role := d.split()
 	isFromLeader := slices.Contains([]raft.MessageKind{
-		raft.KindAppendEntries, raft.KindInstallSnapshot, raft.KindTimeoutNow, raft.KindReadIndexReply,
+		raft.KindAppendEntries, raft.KindPing, raft.KindInstallSnapshot, raft.KindTimeoutNow, raft.KindReadIndexReply,
 	}, kind)
 	isToLeader := kind == raft.KindForwardProposal || kind == raft.KindReadIndex
 

@@ -62,7 +62,9 @@ func messageClass(m raft.Message) spacetime.Class {
 			return spacetime.Entries
 		}
 		return spacetime.Heartbeats
-	case *raft.AppendEntriesReply:
+	case *raft.Ping:
+		return spacetime.Heartbeats
+	case *raft.AppendEntriesReply, *raft.PingReply:
 		return spacetime.Replies
 	case *raft.InstallSnapshot, *raft.InstallSnapshotReply:
 		return spacetime.Snapshots

@@ -1,7 +1,6 @@
 package monitor
 
 import (
-	"slices"
 	"time"
 
 	"github.com/castaway-kv/castaway/raft"
@@ -22,44 +21,6 @@ type incoming struct {
 	snapshot raft.Snapshot
 	offset   uint64
 	from     raft.ID
-	early    buffered
-}
-
-// buffered lists the entries or chunks that a member has promised to keep for later.
-type buffered []span
-
-// span is the range of indexes or bytes in one message. payload counts its data.
-type span struct {
-	start, end uint64
-	payload    int
-}
-
-// extend returns how far data that ends at end reaches together with the buffered data, and forgets what that uses.
-func (b *buffered) extend(end uint64) uint64 {
-	for {
-		i := slices.IndexFunc(*b, func(s span) bool { return s.start <= end })
-		if i < 0 {
-			return end
-		}
-		end = max(end, (*b)[i].end)
-		*b = slices.Delete(*b, i, i+1)
-	}
-}
-
-// checkBuffered checks that the member keeps data that has come early unless its buffer is full, and adds that to b.
-func (m *monitor) checkBuffered(b *buffered, early span, isBuffered bool) {
-	if isBuffered {
-		*b = append(*b, early)
-		return
-	}
-
-	payload := 0
-	for _, s := range *b {
-		payload += s.payload
-	}
-	if c := &m.config.Raft; len(*b) < c.MaxInflight && payload < c.MaxInflightBytes {
-		m.fail(messages, "discards data of a bulk transfer that has come early")
-	}
 }
 
 // inspectLog collects the facts about the log that the step will change.
@@ -116,13 +77,12 @@ func (m *monitor) checkFollower(log logFacts) {
 	b, a := &m.before, &m.after
 	commit := b.Commit
 	var accepted, written uint64
-	if isFromLeader(m.message) && m.message.MessageTerm() > m.earlyTerm {
-		m.earlyEntries, m.earlyTerm = nil, m.message.MessageTerm()
-	}
 
 	switch x := m.message.(type) {
 	case *raft.AppendEntries:
 		commit = max(commit, m.checkAppend(x, log))
+	case *raft.Ping:
+		m.checkPing(x)
 	case *raft.InstallSnapshot:
 		var match raft.Index
 		match, accepted = m.checkChunk(x, log)
@@ -158,19 +118,8 @@ func (m *monitor) checkAppend(x *raft.AppendEntries, log logFacts) (commit raft.
 		want.Success, want.Match = true, b.Commit
 	case !log.contains:
 		want.Conflict = log.conflict
-		if reply, n := sent[*raft.AppendEntriesReply](m, m.from); n > 0 && x.Bulk && x.Prev.Index > b.Last.Index {
-			want.Buffered = reply.Buffered
-			early := span{start: uint64(x.Prev.Index), end: uint64(x.Prev.Index) + uint64(len(x.Entries))}
-			for _, e := range x.Entries {
-				early.payload += len(e.Data)
-			}
-			m.checkBuffered(&m.earlyEntries, early, reply.Buffered)
-		}
 	default:
 		want.Success, want.Match = true, x.Prev.Index+raft.Index(len(x.Entries))
-		if len(x.Entries) > 0 {
-			want.Match = raft.Index(m.earlyEntries.extend(uint64(want.Match)))
-		}
 		commit = min(x.Commit, want.Match)
 		if n := len(x.Entries); n > 0 && !m.contains(x.Entries[n-1].Position()) {
 			m.fail(messages, "lacks the entries that it has accepted")
@@ -182,6 +131,15 @@ func (m *monitor) checkAppend(x *raft.AppendEntries, log logFacts) (commit raft.
 	}
 	expectMessage(m, m.from, want)
 	return commit
+}
+
+// checkPing checks the reply to x.
+func (m *monitor) checkPing(x *raft.Ping) {
+	want := raft.PingReply{Term: x.Term, ReplyHeader: m.header(x.Round, x.Sent)}
+	if x.Term < m.before.Term {
+		want = raft.PingReply{Term: m.before.Term, ReplyHeader: m.header(0, 0)}
+	}
+	expectMessage(m, m.from, want)
 }
 
 // checkChunk checks the reply to x (Figure 13). It returns the index that x shows to be committed, and the number of
@@ -201,16 +159,11 @@ func (m *monitor) checkChunk(x *raft.InstallSnapshot, log logFacts) (commit raft
 			*in = incoming{snapshot: *s}
 		}
 		in.from = m.from
-		before := in.offset
-		switch reply, n := sent[*raft.InstallSnapshotReply](m, m.from); {
-		case n == 0 || x.Length == 0:
-		case x.Offset > in.offset:
-			want.Buffered = reply.Buffered
-			m.checkBuffered(&in.early, span{x.Offset, x.Offset + x.Length, len(x.Data)}, reply.Buffered)
-		default:
-			in.offset = in.early.extend(max(in.offset, x.Offset+x.Length))
+		if x.Offset == in.offset {
+			bytes = x.Length
 		}
-		want.Start, want.Offset, bytes = x.Offset, in.offset, in.offset-before
+		in.offset += bytes
+		want.Offset = in.offset
 	}
 	expectMessage(m, m.from, want)
 	return want.Match, bytes

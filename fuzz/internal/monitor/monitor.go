@@ -42,9 +42,6 @@ type monitor struct {
 	forwarded  forwardedReads
 	clients    clients
 	background background
-	// earlyEntries are from the leader of earlyTerm.
-	earlyEntries buffered
-	earlyTerm    raft.Term
 	// rng chooses when and how to probe.
 	rng mix.Hash
 
@@ -196,10 +193,10 @@ func expectMessage[T comparable, M interface {
 	}
 }
 
-// isFromLeader reports whether only leaders send messages like x to replicate their log.
+// isFromLeader reports whether only leaders send messages like x, and they reset the election timer.
 func isFromLeader(x raft.Message) bool {
 	switch x.(type) {
-	case *raft.AppendEntries, *raft.InstallSnapshot:
+	case *raft.AppendEntries, *raft.InstallSnapshot, *raft.Ping:
 		return true
 	}
 	return false

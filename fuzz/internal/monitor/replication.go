@@ -10,14 +10,8 @@ import (
 // The values of raft.FollowerState.State.
 const probing, replicating, snapshotting = "probe", "replicate", "snapshot"
 
-// A leader may send this many bytes or entries again without evidence that they were lost.
-const maxCheapBytes, maxCheapEntries = 512, 16
-
-// minWindow returns the bytes in flight below which a leader must send all that its limits allow: 8 KiB, or what a link
-// transmits in 4 s at 1 KiB per heartbeat.
-func (m *monitor) minWindow() int {
-	return int(min(8, 1+4*time.Second/m.config.Raft.HeartbeatInterval)) << 10
-}
+// maxProbeBytes is the most data that a leader may send in a probe, or have ahead of a heartbeat without also pinging.
+const maxProbeBytes = 1 << 10
 
 // follower is the account of what a leader has exchanged with one member.
 type follower struct {
@@ -26,33 +20,31 @@ type follower struct {
 	// restarted is set if the last reply was the first since a restart.
 	restarted           bool
 	lastReply, lastSent time.Duration
+	// backtrackedAt is when the leader last had to go back after a rejection.
+	backtrackedAt time.Duration
 	// match, round and sent are the highest index, round and send time that the member has acknowledged.
 	match raft.Index
 	round uint64
 	sent  time.Duration
 	// commit is the highest commit index that the member can have learned.
 	commit raft.Index
-	// inflight lists the messages with entries that have no acknowledgement, except for small probes.
-	inflight []inflight
+	// inflight lists the pipelined messages without an acknowledgement, and inflightBytes is their payload.
+	inflight      []inflight
+	inflightBytes int
 	// waiting is set while a probe has no reply.
 	waiting bool
-	// snapshot is the one that was sent last, up to byte offset. The member has acknowledged up to byte received.
-	snapshot         raft.Snapshot
-	offset, received uint64
+	// snapshot is the one that was sent last, and isInTransfer is set until that transfer ends. The member has it up to
+	// byte offset. The last chunk with data was sent at chunkSentAt.
+	snapshot     raft.Snapshot
+	isInTransfer bool
+	offset       uint64
+	chunkSentAt  time.Duration
 }
 
-// inflight is an AppendEntries with entries up to last. payload counts their data, and size all their bytes.
+// inflight is an AppendEntries with entries up to last.
 type inflight struct {
-	last          raft.Index
-	payload, size int
-}
-
-// total returns the end and the sums of f's messages in flight.
-func (f *follower) total() (sum inflight) {
-	for _, x := range f.inflight {
-		sum = inflight{x.last, sum.payload + x.payload, sum.size + x.size}
-	}
-	return sum
+	last  raft.Index
+	bytes int
 }
 
 // recordReply adds the input to the account if it is a current reply of a follower, and reports whether it is.
@@ -62,6 +54,8 @@ func (m *monitor) recordReply() bool {
 	case *raft.AppendEntriesReply:
 		h = x.ReplyHeader
 	case *raft.InstallSnapshotReply:
+		h = x.ReplyHeader
+	case *raft.PingReply:
 		h = x.ReplyHeader
 	default:
 		return false
@@ -75,8 +69,8 @@ func (m *monitor) recordReply() bool {
 	// The incarnation is 0 until the first reply. A restarted member may have lost entries that it acknowledged.
 	f.restarted = f.incarnation > 0 && h.Incarnation > f.incarnation
 	if f.restarted {
-		f.match = 0
-		f.inflight = nil
+		f.match, f.isInTransfer = 0, false
+		f.inflight, f.inflightBytes = nil, 0
 	}
 	f.incarnation = h.Incarnation
 	f.lastReply = m.now
@@ -85,11 +79,13 @@ func (m *monitor) recordReply() bool {
 	f.match = max(f.match, acknowledged(m.message))
 
 	for len(f.inflight) > 0 && f.inflight[0].last <= acknowledged(m.message) {
+		f.inflightBytes -= f.inflight[0].bytes
 		f.inflight = f.inflight[1:]
 	}
 
-	// Any reply ends the wait for a probe, except a stale one from the same incarnation.
-	f.waiting = f.waiting && !f.restarted && m.out.Ignored == raft.Stale
+	// A restart ends the wait for a probe, and so does any current reply about the log.
+	isNews := m.out.Ignored != raft.Stale && raft.KindOf(m.message) != raft.KindPingReply
+	f.waiting = f.waiting && !f.restarted && !isNews
 	return true
 }
 
@@ -97,7 +93,7 @@ func (m *monitor) recordReply() bool {
 func (m *monitor) hasRoom(f *follower) bool {
 	c := &m.config.Raft
 	mayPipeline := !c.Options.StopAndWait || len(f.inflight) == 0
-	return mayPipeline && len(f.inflight) < c.MaxInflight && f.total().payload < c.MaxInflightBytes
+	return mayPipeline && len(f.inflight) < c.MaxInflight && f.inflightBytes < c.MaxInflightBytes
 }
 
 // checkReplication checks that a leader sends follower s all that it needs and flow control allows, and no more. beat
@@ -111,195 +107,168 @@ func (m *monitor) checkReplication(s *raft.FollowerState, replied *follower, bea
 		return
 	}
 
-	var reply raft.Message
-	if f == replied {
-		reply = m.message
+	if s.State != replicating {
+		f.inflight, f.inflightBytes = nil, 0
 	}
-	startsOver := m.startsOver(f, s, reply)
-	if startsOver || s.State == snapshotting {
-		f.inflight = nil
-	}
-
 	f.waiting = f.waiting && !beat
-	payloads := 0
 	for _, send := range m.out.Sends {
-		if send.To == s.ID && isFromLeader(send.Message) {
-			f.lastSent = m.now
-			payloads += m.checkSend(f, s, send.Message, reply, beat)
+		if x, ok := send.Message.(*raft.AppendEntries); ok && send.To == s.ID {
+			m.checkSentAppend(f, s, x, beat)
 		}
 	}
+	m.checkSentChunks(f, s, f == replied)
+	m.checkSentPings(f, beat)
 
 	expect(m, messages, "has the match index %d for a follower that has acknowledged %d", s.Match, f.match)
-	if s.State != snapshotting {
-		expect(m, limits, "counts %d AppendEntries in flight to a follower, but %d are", s.Inflight, len(f.inflight))
-	} else if s.Inflight > m.config.Raft.MaxInflight {
-		m.fail(limits, "has %d chunks in flight to %s", s.Inflight, raft.Name(s.ID))
-	}
+	expect(m, limits, "counts %d AppendEntries in flight to a follower, but %d are", s.Inflight, len(f.inflight))
 	m.expectWake(f.lastSent+m.config.Raft.HeartbeatInterval, "a heartbeat")
 	switch {
 	case s.Next < a.First: // the entries are compacted
-	case s.State == replicating && s.Next <= a.Last.Index && m.hasRoom(f) && f.total().size < m.minWindow():
+	case s.State == replicating && s.Next <= a.Last.Index && m.hasRoom(f):
 		m.fail(messages, "holds back entries for %s", raft.Name(s.ID))
 	case f.commit < min(a.Commit, f.match):
 		m.fail(messages, "does not tell %s that index %d is committed", raft.Name(s.ID), min(a.Commit, f.match))
 	}
 
-	switch x := reply.(type) {
+	if replied == nil || replied.id != s.ID {
+		return
+	}
+	i := slices.IndexFunc(m.before.Followers, func(x raft.FollowerState) bool { return x.ID == s.ID })
+	switch x := m.message.(type) {
 	case *raft.AppendEntriesReply:
-		m.checkAppendReply(x, f, s, startsOver, payloads)
+		m.checkAppendReply(x, f, &m.before.Followers[i], s)
 	case *raft.InstallSnapshotReply:
-		if x.Checksum == f.snapshot.Checksum {
-			f.received = max(f.received, x.Offset)
-		}
 		if x.Match > 0 && s.Next >= a.First && !m.config.Raft.Options.StopAndWait {
 			expect(m, messages, "has a follower in the mode %q after its snapshot, not %q", s.State, replicating)
 		}
 	}
 }
 
-// stateBefore returns the leader's view of f before the step.
-func (m *monitor) stateBefore(f *follower) *raft.FollowerState {
-	i := slices.IndexFunc(m.before.Followers, func(x raft.FollowerState) bool { return x.ID == f.id })
-	return &m.before.Followers[i]
-}
-
-// startsOver reports whether reply is a rejection after which the leader abandons its messages in flight to f. It must
-// do so unless the rejection is stale or shows only a gap in a bulk transfer. a is its view of f after the step.
-func (m *monitor) startsOver(f *follower, a *raft.FollowerState, reply raft.Message) bool {
-	x, ok := reply.(*raft.AppendEntriesReply)
-	if !ok || x.Success {
-		return false
-	}
-
-	b := m.stateBefore(f)
-	isOtherProbe := b.State == probing && x.Prev != b.Next-1
-	if b.State == snapshotting || x.Prev <= b.Match || x.Prev >= b.Next || isOtherProbe {
-		return false
-	}
-	isBulk := f.total().size > maxCheapBytes || m.before.Last.Index > b.Match+maxCheapEntries
-	isGap := b.State == replicating && isBulk && x.Conflict.Term == 0
-
-	// A leader that keeps its messages in flight may add to them.
-	next, inflight := b.Next, b.Inflight
-	for _, send := range m.out.Sends {
-		y, ok := send.Message.(*raft.AppendEntries)
-		if ok && send.To == f.id && len(y.Entries) > 0 && y.Prev.Index+1 == next {
-			next += raft.Index(len(y.Entries))
-			inflight++
-		}
-	}
-	return !isGap || a.State != b.State || a.Next != next || a.Inflight != inflight
-}
-
-// checkSentChunk checks a chunk of a snapshot for f against the limits, and adds it to the account. reply is the input
-// of the step if it comes from f, or nil.
-func (m *monitor) checkSentChunk(f *follower, x *raft.InstallSnapshot, reply raft.Message) {
-	expect(m, messages, "stamps a chunk with the time %v, but sends it at %v", x.Sent, m.now)
-	isSent := func(s raft.Snapshot) bool { return isSameFile(&s, &x.Snapshot) }
-	isResent := x.Length > 0 && x.Offset < f.offset
-
+// checkSentPings checks that pings go only with heartbeats, and always if those may wait behind data.
+func (m *monitor) checkSentPings(f *follower, beat bool) {
+	ping, n := sent[*raft.Ping](m, f.id)
+	isDue := m.now >= m.before.TimerUntil && m.lead.round == m.lead.previousRound
+	hasLargeSnapshot := f.isInTransfer && min(f.snapshot.Size, m.Snapshot().Size) > maxProbeBytes
 	switch {
-	case x.Length > uint64(m.config.Raft.MaxChunk):
-		m.fail(limits, "sends a chunk of %d bytes", x.Length)
-	case !isSent(f.snapshot):
-		expect(m, messages, "sends snapshot %d, but its latest is %d", x.Snapshot.Last.Index, m.after.Snapshot)
-		expect(m, messages, "begins to send a snapshot at byte %d instead of %d", x.Offset, 0)
-		f.offset, f.received = 0, 0
-	case isResent && x.Offset+x.Length <= m.confirmedOffset(f, reply):
-		m.fail(limits, "sends %s a chunk again, although its reply says that it has arrived", raft.Name(f.id))
-	case isResent && x.Offset+x.Length > maxCheapBytes && reply == nil:
-		m.fail(limits, "sends %s a chunk again, although no reply says that it is missing", raft.Name(f.id))
-	case !slices.ContainsFunc(m.Snapshots(), isSent):
+	case n > 0 && !beat:
+		m.fail(timers, "sends %s a ping that is not due", raft.Name(f.id))
+	case n > 0:
+		expect(m, messages, "stamps a ping with the time %v, but sends it at %v", ping.Sent, m.now)
+	case isDue && (f.inflightBytes > maxProbeBytes || hasLargeSnapshot):
+		m.fail(timers, "sends %s no ping, although its heartbeat waits behind data", raft.Name(f.id))
+	}
+}
+
+// checkSentChunks checks that the leader has one chunk in flight to f. It must send the next one when a reply shows
+// that this has arrived or is lost, and no sooner. hasReplied is set if the input is a reply of f.
+func (m *monitor) checkSentChunks(f *follower, s *raft.FollowerState, hasReplied bool) {
+	isDue := false
+	reply, ok := m.message.(*raft.InstallSnapshotReply)
+	isCurrent := ok && hasReplied && f.isInTransfer && reply.Match == 0 && reply.Checksum == f.snapshot.Checksum
+	if isCurrent && (reply.Offset > f.offset || reply.Sent > f.chunkSentAt) {
+		f.offset, isDue = reply.Offset, reply.Offset < f.snapshot.Size
+	}
+
+	for _, send := range m.out.Sends {
+		x, ok := send.Message.(*raft.InstallSnapshot)
+		if !ok || send.To != f.id {
+			continue
+		}
+		if !f.isInTransfer || !isSameFile(&f.snapshot, &x.Snapshot) {
+			expect(m, messages, "sends snapshot %d, but its latest is %d", x.Snapshot.Last.Index, m.after.Snapshot)
+			f.snapshot, f.isInTransfer, f.offset, f.chunkSentAt = x.Snapshot, true, 0, 0
+			isDue = x.Snapshot.Size <= maxProbeBytes
+		}
+		m.checkSentChunk(f, x, isDue)
+		isDue = false
+	}
+
+	if isDue {
+		m.fail(messages, "does not send %s the next chunk", raft.Name(f.id))
+	}
+	f.isInTransfer = s.State == snapshotting
+}
+
+// checkSentChunk checks one chunk for f, which must be empty unless isDue is set, and adds it to the account.
+func (m *monitor) checkSentChunk(f *follower, x *raft.InstallSnapshot, isDue bool) {
+	var length uint64
+	if isDue {
+		length, f.chunkSentAt = min(uint64(m.config.Raft.MaxChunk), x.Snapshot.Size-f.offset), m.now
+	}
+	f.lastSent, f.waiting = m.now, false
+
+	expect(m, messages, "continues a snapshot at byte %d, but the follower expects %d", x.Offset, f.offset)
+	expect(m, limits, "sends a chunk of %d bytes instead of %d", x.Length, length)
+	expect(m, messages, "stamps a chunk with the time %v, but sends it at %v", x.Sent, m.now)
+	if !slices.ContainsFunc(m.Snapshots(), func(s raft.Snapshot) bool { return isSameFile(&s, &f.snapshot) }) {
 		m.fail(messages, "may delete the snapshot that it is sending")
 	}
-	f.snapshot, f.offset = x.Snapshot, max(f.offset, x.Offset+x.Length)
 }
 
-// confirmedOffset returns how many bytes of the snapshot in transfer f has, according to reply. It returns 0 if the
-// leader may start the transfer again instead: after a restart of f, or if f may have discarded the file.
-func (m *monitor) confirmedOffset(f *follower, reply raft.Message) uint64 {
-	x, ok := reply.(*raft.InstallSnapshotReply)
-	if !ok || x.Checksum != f.snapshot.Checksum || x.Match > 0 || m.stateBefore(f).State != snapshotting {
-		return 0
-	}
-	if f.restarted || x.Offset < f.received {
-		return 0
-	}
-	return x.Offset
-}
-
-// checkSend checks one message to a follower against the limits, and returns 1 if it has entries or a chunk, or else 0.
-// reply is the input of the step if it comes from that follower, or nil.
-func (m *monitor) checkSend(f *follower, s *raft.FollowerState, message, reply raft.Message, beat bool) (payloads int) {
+// checkSentAppend checks one AppendEntries for f against the limits, and adds it to the account.
+func (m *monitor) checkSentAppend(f *follower, s *raft.FollowerState, x *raft.AppendEntries, beat bool) {
 	c := &m.config.Raft
-	if x, ok := message.(*raft.InstallSnapshot); ok {
-		m.checkSentChunk(f, x, reply)
-		f.waiting = false
-		return 1
-	}
-
-	x := message.(*raft.AppendEntries)
-	n := len(x.Entries)
-	batch := inflight{last: x.Prev.Index + raft.Index(n)}
+	f.lastSent = m.now
+	n, bytes := len(x.Entries), 0
 	for _, e := range x.Entries {
-		batch.payload += len(e.Data)
-		batch.size += e.WireSize()
+		bytes += len(e.Data)
 	}
 
-	// Between heartbeats, a message without entries must announce a higher commit index, or check on a gap.
-	news := min(x.Commit, batch.last) > f.commit
-	f.commit = max(f.commit, min(x.Commit, batch.last))
-	rejection, wasRejected := reply.(*raft.AppendEntriesReply)
-	wasRejected = wasRejected && !rejection.Success
+	last := x.Prev.Index + raft.Index(n)
+	// Between heartbeats, a message without entries is allowed only to probe, or to announce a higher commit index.
+	news := min(x.Commit, last) > f.commit
+	f.commit = max(f.commit, min(x.Commit, last))
 
 	expect(m, messages, "stamps an AppendEntries with the time %v, but sends it at %v", x.Sent, m.now)
 	switch {
-	case n == 0 && s.State == probing && !f.waiting && !c.Options.FastBacktrack:
-		return 1 // a probe need not have entries
-	case n == 0 && !beat && !news && !wasRejected:
+	case n == 0 && !beat && !news && s.State == probing && !f.waiting: // a probe need not have entries
+	case n == 0 && !beat && !news:
 		m.fail(timers, "sends %s a heartbeat that is not due", raft.Name(f.id))
 	case n == 0:
-		return 0
-	case n > c.MaxEntries || (n > 1 && batch.payload > c.MaxMessageBytes):
-		m.fail(limits, "sends %d entries of %d bytes in one message", n, batch.payload)
-	case batch.last <= f.total().last:
-		if !wasRejected || batch.last < rejection.Conflict.Index {
-			m.fail(limits, "sends %s entries again, although no reply says that they are missing", raft.Name(f.id))
-		}
-	case !m.hasRoom(f), s.State == probing && f.waiting && !beat:
+		return
+	case s.State == probing && bytes > maxProbeBytes:
+		m.fail(limits, "sends a probe of %d bytes", bytes)
+	case n > c.MaxEntries || (n > 1 && bytes > c.MaxMessageBytes):
+		m.fail(limits, "sends %d entries of %d bytes in one message", n, bytes)
+	case s.State == replicating && !m.hasRoom(f), s.State == probing && f.waiting && !beat:
 		m.fail(limits, "sends %s entries while too many are in flight", raft.Name(f.id))
-	case s.State == replicating || batch.size > maxCheapBytes:
-		f.inflight = append(f.inflight, batch)
+	case s.State == replicating:
+		f.inflight = append(f.inflight, inflight{last, bytes})
+		f.inflightBytes += bytes
 	}
 
 	// An empty heartbeat later in the step allows another probe.
 	f.waiting = s.State == probing && (!beat || !c.Options.EmptyHeartbeat)
-	return 1
 }
 
-// checkAppendReply checks that a success resumes pipelining, and that a leader that starts over tries an earlier index
-// (§5.3). a is its view of the follower after the step, in which it sends payloads messages with entries or a chunk.
-func (m *monitor) checkAppendReply(
-	x *raft.AppendEntriesReply, f *follower, a *raft.FollowerState, startsOver bool, payloads int,
-) {
-	b := m.stateBefore(f)
+// checkAppendReply checks that a success resumes pipelining, and that a current rejection leads to a probe of an
+// earlier index (§5.3). b and a are the leader's view of the follower before and after the step.
+func (m *monitor) checkAppendReply(x *raft.AppendEntriesReply, f *follower, b, a *raft.FollowerState) {
+	if f.restarted { // the leader forgets what the follower had, before it reads the reply
+		b = &raft.FollowerState{State: probing, Next: b.Next}
+	}
+	isOtherProbe := b.State == probing && x.Prev != b.Next-1
+	isOldPipeline := b.State == replicating && x.Sent <= f.backtrackedAt
+	late := b.State == snapshotting || x.Prev <= b.Match || x.Prev >= b.Next || isOtherProbe || isOldPipeline
+	if !x.Success && !late {
+		f.backtrackedAt = m.now
+	}
+
 	switch {
-	case a.Next < m.after.First || (f.restarted && !x.Success):
-		// The follower needs a snapshot, or the leader has forgotten what it had.
+	case a.Next < m.after.First: // the follower needs a snapshot
 	case x.Success && m.config.Raft.Options.StopAndWait: // it never pipelines
 	case x.Success:
 		expect(m, messages, "has a follower whose log matches in the mode %q, not %q", a.State, replicating)
-	case !startsOver:
+	case late:
 		expect(m, messages, "puts a follower in the mode %q after a stale rejection; it was %q", a.State, b.State)
 		if b.State == probing {
 			expect(m, messages, "sets a next index to %d after a stale rejection; it was %d", a.Next, b.Next)
 		}
 	default:
-		m.expectAction(messages, "send earlier entries after a rejection", payloads > 0, true)
-		if x.Conflict.Term != 0 {
-			expect(m, messages, "has a follower in the mode %q after a conflict, not %q", a.State, probing)
-		}
-		if next, ok := m.nextProbe(x, b); ok && a.State == probing {
+		expect(m, messages, "has a follower in the mode %q after its rejection, not %q", a.State, probing)
+		_, probes := sent[*raft.AppendEntries](m, f.id)
+		m.expectAction(messages, "probe after a rejection", probes > 0, true)
+		if next, ok := m.nextProbe(x, b); ok {
 			expect(m, messages, "backs up to index %d after a rejection, not to %d", a.Next, max(next, b.Match+1))
 		}
 	}

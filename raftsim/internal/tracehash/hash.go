@@ -80,7 +80,7 @@ func hashMessage(h *mix.Hash, m raft.Message) {
 		h.Word(bit(m.Granted))
 	case *raft.AppendEntries:
 		hashPosition(h, m.Prev)
-		h.Word(uint64(m.Commit) | bit(m.Bulk)<<63)
+		h.Word(uint64(m.Commit))
 		h.Word(m.Round)
 		for i := range m.Entries {
 			*h = mix.Hash(m.Entries[i].Hash(h.Sum()))
@@ -90,6 +90,10 @@ func hashMessage(h *mix.Hash, m raft.Message) {
 		h.Word(uint64(m.Match))
 		hashPosition(h, m.Conflict)
 		hashReplyHeader(h, m.ReplyHeader)
+	case *raft.Ping:
+		h.Word(m.Round)
+	case *raft.PingReply:
+		hashReplyHeader(h, m.ReplyHeader)
 	case *raft.InstallSnapshot:
 		hashPosition(h, m.Snapshot.Last)
 		h.Word(m.Snapshot.Checksum)
@@ -98,7 +102,6 @@ func hashMessage(h *mix.Hash, m raft.Message) {
 		h.Word(m.Round)
 	case *raft.InstallSnapshotReply:
 		h.Word(m.Checksum)
-		h.Word(m.Start)
 		h.Word(m.Offset)
 		h.Word(uint64(m.Match))
 		hashReplyHeader(h, m.ReplyHeader)
@@ -119,10 +122,10 @@ func hashMessage(h *mix.Hash, m raft.Message) {
 	}
 }
 
-// hashReplyHeader adds the fields that AppendEntries and InstallSnapshot replies share to h.
+// hashReplyHeader adds the fields that all replies to a leader share to h.
 func hashReplyHeader(h *mix.Hash, e raft.ReplyHeader) {
 	h.Word(e.Round)
-	h.Word(uint64(e.Incarnation)<<1 | bit(e.Lost) | bit(e.Buffered)<<63)
+	h.Word(uint64(e.Incarnation)<<1 | bit(e.Lost))
 }
 
 // Response adds the complete response to the hash. It adds nothing for nil.

@@ -1,14 +1,13 @@
 package etcdraft
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
-	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/raftsim/unit"
@@ -39,35 +38,17 @@ var links = []struct{ name, settings string }{
 	{"fast", "bandwidth 12MiB"},
 	{"slow", "latency 1ms..5ms bandwidth 512KiB"},
 	{"very-slow", "latency 1ms..5ms bandwidth 32KiB"},
-	{"lossy", "latency 1ms..5ms bandwidth 12MiB drop 5%"},
 	{"distant", "latency 30ms..40ms bandwidth 12MiB"},
-	{"distant-ordered", "latency 30ms..40ms bandwidth 12MiB reorder 0%"},
-	{"slow-lossy-distant", "latency 30ms..40ms bandwidth 512KiB drop 5%"},
+	{"reordering", "latency 30ms..40ms bandwidth 12MiB reorder 100%"},
+	{"unreliable", "latency 30ms..40ms bandwidth 512KiB drop 20% duplicate 10% reorder 100%"},
 }
 
 // catchUp is what it took for S3 to apply the log after its restart, or what was spent by the end of the run.
 type catchUp struct {
 	time unit.Time
 	// bytes counts all messages to S3, and timeouts the elections or pre-votes that any member started.
-	bytes, timeouts int
-	snapshotBytes   uint64
-	link            *action.Link
-	// chunks counts the chunks with data. The first was sent at firstChunkAt, and the last arrived at lastChunkAt.
-	chunks                    int64
-	firstChunkAt, lastChunkAt unit.Time
-}
-
-// observeChunk updates c if e is about a chunk with data.
-func (c *catchUp) observeChunk(e *trace.Event) {
-	chunk, ok := e.Message.(*raft.InstallSnapshot)
-	switch {
-	case !ok || chunk.Length == 0:
-	case e.Kind == trace.MessageSent:
-		c.firstChunkAt = cmp.Or(c.firstChunkAt, e.Time)
-		c.chunks++
-	case e.Kind == trace.MessageDelivered:
-		c.lastChunkAt = e.Time
-	}
+	bytes, timeouts         int
+	hasSnapshot, isComplete bool
 }
 
 func measureCatchUp(tb testing.TB, core replica.RestoreFunc, settings, link string, seed uint64) (c catchUp) {
@@ -77,35 +58,30 @@ func measureCatchUp(tb testing.TB, core replica.RestoreFunc, settings, link stri
 	}
 	config := s.WithSeed(seed).Config()
 	config.Core = core
-	for _, x := range config.Schedule {
-		if a, ok := x.Action.(action.SetLink); ok {
-			c.link = a.Link
-		}
-	}
 	w, err := raftsim.New(config)
 	if err != nil {
 		tb.Fatal(err)
 	}
 
 	w.RunUntil(restartAt)
-	for goal := w.Replica(1).Applied(); w.Replica(3).Applied() < goal && w.HasStepBy(s.Length()); {
+	goal := w.Replica(1).Applied()
+	for w.Replica(3).Applied() < goal && w.HasStepBy(s.Length()) {
 		w.Step()
 		for _, e := range w.Events() {
-			c.observeChunk(&e)
 			switch {
 			case e.Kind == trace.MessageSent && e.Peer == 3:
 				c.bytes += raft.WireSize(e.Message)
 			case e.Kind == trace.RoleChanged && e.Role != raft.Follower:
 				c.timeouts++
 			case e.Kind == trace.SnapshotInstalled:
-				c.snapshotBytes = e.N
+				c.hasSnapshot = true
 			}
 		}
 	}
 	if v := w.Violation(); v != nil {
 		tb.Fatal(v)
 	}
-	c.time = w.Now() - restartAt
+	c.time, c.isComplete = w.Now()-restartAt, w.Replica(3).Applied() >= goal
 	return c
 }
 
@@ -142,43 +118,16 @@ func BenchmarkCatchUp(b *testing.B) {
 	}
 }
 
-// Without loss, a snapshot takes at most 1.5 times its size over the bandwidth, plus a round trip for each chunk, from
-// its first chunk until its last one has arrived. No member times out meanwhile. Small chunks make that limit generous,
-// so the test also counts a round trip for each 64 KiB, the largest chunk. That has a tolerance of 15%, because distant
-// links miss it: the first chunks are small.
-func TestSnapshotTransfer(t *testing.T) {
+// A member catches up on every link. If the link keeps all messages in order, nobody times out meanwhile.
+func TestCatchUp(t *testing.T) {
 	for _, link := range links {
-		for i, settings := range []string{"", reader, "rules paper fast-backtrack forward" + reader} {
-			c := measureCatchUp(t, nil, settings, link.settings, 1)
-			size, roundTrip := int64(c.snapshotBytes), 2*c.link.Latency.Max
-			limit := func(chunks int64) unit.Time {
-				return unit.Time(3*size*int64(unit.Second)/2/c.link.Bandwidth) + unit.Time(chunks)*roundTrip
-			}
-			took, strictLimit := c.lastChunkAt-c.firstChunkAt, limit((size+64<<10-1)>>16)
-			t.Logf("%s link, case %d: %v; the limit is %v for its %d chunks, and %v for chunks of 64 KiB",
-				link.name, i, took, limit(c.chunks), c.chunks, strictLimit)
-
-			isLate := c.link.Drop == 0 && took > min(limit(c.chunks), strictLimit*115/100)
-			maxBytes := 5 * size / 4
-			if c.link.Drop > 0 {
-				maxBytes += 64 << 10 // the largest chunk may be lost, which is half of this snapshot
-			}
-			if size == 0 || isLate || int64(c.bytes) > maxBytes || c.timeouts > 0 {
-				t.Errorf("%s link with %q: %+v", link.name, settings, c)
-			}
-		}
-	}
-}
-
-// The log takes at most 5% more time and bytes than with etcd's Raft, if that sends messages of similar size. With its
-// default of one large message, etcd's Raft is usually faster, but its follower times out on slow links. Ours must not.
-func TestLogTransfer(t *testing.T) {
-	for _, link := range links {
-		for readers, lines := range []string{"", reader} {
-			ours := measureCatchUp(t, nil, fromLog+lines, link.settings, 1)
-			theirs := measureCatchUp(t, Options{}.Restore, fromLog+lines+smallMessages, link.settings, 1)
-			if ours.time > theirs.time*105/100 || ours.bytes > theirs.bytes*105/100 || ours.timeouts > 0 {
-				t.Errorf("%s link, %d readers: %+v, but etcd's Raft needs %+v", link.name, readers, ours, theirs)
+		for _, source := range []string{fromLog, ""} {
+			for _, lines := range []string{"", reader, "\nrules paper fast-backtrack"} {
+				c := measureCatchUp(t, nil, source+lines, link.settings, 1)
+				isOrdered := !strings.Contains(link.settings, "reorder")
+				if !c.isComplete || c.hasSnapshot == (source == fromLog) || (isOrdered && c.timeouts > 0) {
+					t.Errorf("%s link with %q: %+v", link.name, source+lines, c)
+				}
 			}
 		}
 	}

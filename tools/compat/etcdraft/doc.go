@@ -30,14 +30,13 @@
 //     unable to elect a leader (etcd-io/etcd#11284).
 //   - A leader transfers leadership before it is removed. A removed member cannot be elected, although the others may
 //     need it (thesis §4.2.2, Figure 4.6; etcd-io/etcd#10563).
-//   - No message takes longer than an election timeout. Heartbeats wait behind it, so the follower campaigns and then
-//     rejects it, again and again. etcd's server sends heartbeats on another connection. The simulator has one link, so
-//     on a slow one the adapter gets small batches and no snapshots.
 //
 // # Differences from etcd's server
 //
 // Followers forward proposals in our way. MsgProp has neither a term nor an ID, so a duplicated or delayed one could
 // take effect twice, or after the client has received a definite error. A snapshot is sent in one message.
+// etcd's Raft repeats a whole probe after each heartbeat, and the adapter a whole snapshot. The simulated queues are
+// long, so on a slow link, campaigns give it small batches and no snapshots.
 //
 // # Mixed clusters
 //

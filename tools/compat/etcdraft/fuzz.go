@@ -23,7 +23,7 @@ func (o Options) restrict(c *raftsim.Config) {
 	c.Snapshots.Chunk = 1 << 30
 	c.RaftLimits = raftsim.RaftLimits{}
 	c.CorruptCheckTime = 0
-	if c.Network.Bandwidth > 0 && c.Network.Bandwidth < minSnapshotBandwidth && !o.LargeMessages {
+	if c.Network.Bandwidth > 0 && c.Network.Bandwidth < minSnapshotBandwidth {
 		c.Snapshots.Every, c.RaftLimits.MaxMessageBytes = 0, 512
 	}
 	// Ticks can't express timeouts that are only a few ticks apart.

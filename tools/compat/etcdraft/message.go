@@ -11,7 +11,7 @@ import (
 )
 
 // heartbeatMark is a sentinel for the Sent field of an AppendEntries or its reply. It marks the message as etcd's
-// MsgHeartbeat or MsgHeartbeatResp, for which package raft has no separate types.
+// MsgHeartbeat or MsgHeartbeatResp, where a Ping or its reply has no field for the index to send.
 const heartbeatMark = time.Nanosecond
 
 // transferContext marks a MsgVote that results from a leadership transfer.
@@ -38,7 +38,8 @@ func (c *Core) toCastaway(m *pb.Message) raft.Message {
 	case pb.MsgAppResp:
 		return appendReply(m)
 	case pb.MsgHeartbeat:
-		return &raft.AppendEntries{Term: term, Commit: commit, Round: decodeContext(m.Context), Sent: heartbeatMark}
+		// Sent carries the commit index here.
+		return &raft.Ping{Term: term, Round: decodeContext(m.Context), Sent: time.Duration(commit)}
 	case pb.MsgHeartbeatResp:
 		// Match carries the applied index here; see recordFollowerApplied.
 		header := raft.ReplyHeader{Round: decodeContext(m.Context), Sent: heartbeatMark}
@@ -90,7 +91,11 @@ func toEtcd(from, to raft.ID, m raft.Message) *pb.Message {
 		x.Type = pb.MsgPreVoteResp.Enum()
 		x.Reject = new(!m.Granted)
 	case *raft.AppendEntries:
-		fillAppend(x, m)
+		setTypeAndPosition(x, pb.MsgApp, m.Prev)
+		x.Entries, x.Commit = fromEntries(m.Entries), new(uint64(m.Commit))
+	case *raft.Ping:
+		x.Type = pb.MsgHeartbeat.Enum()
+		x.Context, x.Commit = encodeContext(m.Round), new(uint64(m.Sent))
 	case *raft.AppendEntriesReply:
 		fillAppendReply(x, m)
 	case *raft.TimeoutNow:
@@ -115,18 +120,6 @@ func setTypeAndPosition(x *pb.Message, kind pb.MessageType, pos raft.Position) {
 	x.Type = kind.Enum()
 	x.LogTerm = new(uint64(pos.Term))
 	x.Index = new(uint64(pos.Index))
-}
-
-// fillAppend sets the fields of x to the MsgApp or MsgHeartbeat that m represents.
-func fillAppend(x *pb.Message, m *raft.AppendEntries) {
-	x.Commit = new(uint64(m.Commit))
-	if m.Sent == heartbeatMark {
-		x.Type = pb.MsgHeartbeat.Enum()
-		x.Context = encodeContext(m.Round)
-		return
-	}
-	setTypeAndPosition(x, pb.MsgApp, m.Prev)
-	x.Entries = fromEntries(m.Entries)
 }
 
 // fillAppendReply sets the fields of x to the MsgAppResp or MsgHeartbeatResp that m represents.

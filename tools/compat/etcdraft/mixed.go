@@ -24,6 +24,11 @@ func (c *Core) receiveFromCastaway(senderID raft.ID, m raft.Message) {
 		c.leaderSent = m.Sent
 		c.receive(senderID, m)
 		c.stepHeartbeat(senderID, m.Term, m.Round, m.Sent)
+	case *raft.Ping:
+		c.stepHeartbeat(senderID, m.Term, m.Round, m.Sent)
+	case *raft.PingReply:
+		header := raft.ReplyHeader{Round: m.Round, Sent: heartbeatMark}
+		c.receive(senderID, &raft.AppendEntriesReply{Term: m.Term, Success: true, ReplyHeader: header})
 	case *raft.InstallSnapshot:
 		c.receiveChunk(senderID, m)
 		c.stepHeartbeat(senderID, m.Term, m.Round, m.Sent)
@@ -60,7 +65,7 @@ func (c *Core) receiveChunk(from raft.ID, m *raft.InstallSnapshot) {
 		c.receive(from, &whole)
 	} else if m.Term == c.Term() {
 		reply := &raft.InstallSnapshotReply{
-			Term: m.Term, Checksum: m.Snapshot.Checksum, Start: m.Offset, Offset: whole.Length,
+			Term: m.Term, Checksum: m.Snapshot.Checksum, Offset: whole.Length,
 			ReplyHeader: raft.ReplyHeader{Sent: m.Sent},
 		}
 		c.out.Sends = append(c.out.Sends, raft.Send{To: from, After: c.pendingWrite(c.lastWrite), Message: reply})
@@ -70,22 +75,25 @@ func (c *Core) receiveChunk(from raft.ID, m *raft.InstallSnapshot) {
 // stepHeartbeat passes RawNode a synthetic MsgHeartbeat whose context holds the leader's heartbeat round and sentAt. A
 // leader that runs package raft needs both values echoed, and etcd echoes a context only in MsgHeartbeatResp.
 func (c *Core) stepHeartbeat(from raft.ID, term raft.Term, round uint64, sentAt time.Duration) {
-	m := toEtcd(from, c.config.ID, &raft.AppendEntries{Term: term, Sent: heartbeatMark})
+	m := toEtcd(from, c.config.ID, &raft.Ping{Term: term})
 	m.Context = binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(nil, round), uint64(sentAt))
 	c.stepNode(m)
 }
 
 // toCastawayMember converts the outgoing etcd message m for a recipient that runs package raft, whose heartbeats and
 // rejection hints differ from etcd's.
-func (c *Core) toCastawayMember(m *pb.Message) raft.Message {
+func (c *Core) toCastawayMember(m *pb.Message) []raft.Message {
 	converted := c.toCastaway(m)
 	switch x := converted.(type) {
-	case *raft.AppendEntries:
+	case *raft.Ping:
 		// A Castaway follower commits only up to a heartbeat's prevLogIndex, which etcd's heartbeats lack. Use the
 		// heartbeat's commit index instead. That is safe because etcd caps it at the follower's match index.
-		if m.GetType() == pb.MsgHeartbeat && x.Commit >= c.First()-1 {
-			x.Prev = c.position(x.Commit)
+		commit := raft.Index(m.GetCommit())
+		heartbeat := &raft.AppendEntries{Term: x.Term, Commit: commit, Round: x.Round, Sent: heartbeatMark}
+		if commit >= c.First()-1 {
+			heartbeat.Prev = c.position(commit)
 		}
+		return []raft.Message{heartbeat, x} // the first may wait behind data
 	case *raft.AppendEntriesReply:
 		if m.GetType() == pb.MsgHeartbeatResp {
 			// MsgHeartbeatResp says nothing about the log. Send it as a rejection at index 0, which a leader that
@@ -103,5 +111,5 @@ func (c *Core) toCastawayMember(m *pb.Message) raft.Message {
 			}
 		}
 	}
-	return converted
+	return []raft.Message{converted}
 }

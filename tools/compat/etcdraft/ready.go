@@ -70,11 +70,13 @@ func (c *Core) deferResponses(list []*pb.Message) {
 // immediately if writeSeq is 0.
 func (c *Core) send(m *pb.Message, writeSeq uint64) {
 	to := raft.ID(m.GetTo())
-	convert := c.toCastaway
+	messages := []raft.Message{c.toCastaway(m)}
 	if c.options.runsCastaway(to) {
-		convert = c.toCastawayMember
+		messages = c.toCastawayMember(m)
 	}
-	c.out.Sends = append(c.out.Sends, raft.Send{To: to, After: c.pendingWrite(writeSeq), Message: convert(m)})
+	for _, x := range messages {
+		c.out.Sends = append(c.out.Sends, raft.Send{To: to, After: c.pendingWrite(writeSeq), Message: x})
+	}
 }
 
 // pendingWrite returns writeSeq, or 0 if that write is durable.

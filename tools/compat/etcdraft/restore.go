@@ -28,8 +28,6 @@ type Options struct {
 	ReadBeforeCommit bool
 	// LeaseReads allows lease reads (ReadOnlyLeaseBased), which do not account for clock drift.
 	LeaseReads bool
-	// LargeMessages allows snapshots and large batches even on a slow link.
-	LargeMessages bool
 
 	// Castaway lists the members that run package raft instead of etcd's Raft, to form a mixed cluster.
 	Castaway []raft.ID

@@ -23,7 +23,6 @@ func TestSafeguardsAreNeeded(t *testing.T) {
 		{"read-before-commit", Options{ReadBeforeCommit: true}, fuzz.Linearizability},
 		{"overlap-changes", Options{OverlapChanges: true, LeaderRemovesItself: true}, "Liveness"},
 		{"leader-removes-itself", Options{LeaderRemovesItself: true}, "Liveness"},
-		{"large-messages", Options{LargeMessages: true}, "Liveness"},
 		{"lease-reads", Options{LeaseReads: true}, fuzz.Linearizability},
 	} {
 		t.Run(x.name, func(t *testing.T) {

@@ -108,9 +108,10 @@ func describeRaftMessage(m *protocol.Message, x raft.Message) {
 		if !x.Success {
 			m.Label = fmt.Sprintf("does not have the entry at index %d", x.Prev)
 		}
-		if x.Buffered {
-			m.Label += " yet, and keeps the later ones"
-		}
+	case *raft.Ping:
+		m.Kind, m.Label = protocol.MsgHeartbeat, "ping: a heartbeat that does not wait behind entries"
+	case *raft.PingReply:
+		m.Kind, m.Positive, m.Label = protocol.MsgAppendReply, true, "replies to a ping"
 	case *raft.ForwardProposal:
 		m.Kind, m.Label = protocol.MsgForward, "forwards a client's request to the leader"
 	case *raft.ReadIndex:
@@ -204,6 +205,11 @@ func raftMessageFields(x *raftsim.MessageView) fieldList {
 			f.add("conflictIndex", m.Conflict.Index)
 			f.add("conflictTerm", m.Conflict.Term)
 		}
+		f.addReplyHeader(m.ReplyHeader)
+	case *raft.Ping:
+		f.add("leaderId", raft.Name(x.From))
+		f.add("round", m.Round)
+	case *raft.PingReply:
 		f.addReplyHeader(m.ReplyHeader)
 	case *raft.InstallSnapshot:
 		f.add("leaderId", raft.Name(x.From))
@@ -339,7 +345,7 @@ func IsSignificant(w *raftsim.World, x *raftsim.MessageView) bool {
 		return len(m.Entries) > 0
 	case *raft.AppendEntriesReply:
 		return !m.Success || (m.Match > w.Inspector().CommitIndex() && m.Match > matchIndex(w, x.To, x.From))
-	case *raft.InstallSnapshotReply:
+	case *raft.InstallSnapshotReply, *raft.Ping, *raft.PingReply:
 		return false
 	}
 	return true

@@ -30,18 +30,22 @@ func messageContents(m raft.Message) object {
 			_, entries[i]["text"] = display.FormatEntry(&e)
 		}
 		return object{
-			"prev": position(m.Prev), "entries": entries, "commit": m.Commit, "round": m.Round, "bulk": m.Bulk,
+			"prev": position(m.Prev), "entries": entries, "commit": m.Commit, "round": m.Round,
 		}
 	case *raft.AppendEntriesReply:
 		return withHeader(m.ReplyHeader,
 			object{"success": m.Success, "prev_index": m.Prev, "match": m.Match, "conflict": position(m.Conflict)})
+	case *raft.Ping:
+		return object{"round": m.Round}
+	case *raft.PingReply:
+		return withHeader(m.ReplyHeader, object{})
 	case *raft.InstallSnapshot:
 		return object{
 			"last": position(m.Snapshot.Last), "size": m.Snapshot.Size, "offset": m.Offset, "length": m.Length,
 			"round": m.Round,
 		}
 	case *raft.InstallSnapshotReply:
-		return withHeader(m.ReplyHeader, object{"start": m.Start, "offset": m.Offset, "match": m.Match})
+		return withHeader(m.ReplyHeader, object{"offset": m.Offset, "match": m.Match})
 	case *raft.ForwardProposal:
 		_, text := display.FormatEntry(&raft.Entry{Data: m.Data})
 		return object{"id": requestID(m.Request), "text": text}
@@ -58,7 +62,6 @@ func messageContents(m raft.Message) object {
 // withHeader adds the fields that all replies to a leader have to reply.
 func withHeader(h raft.ReplyHeader, reply object) object {
 	reply["round"], reply["incarnation"], reply["lost"] = h.Round, h.Incarnation, h.Lost
-	reply["buffered"] = h.Buffered
 	return reply
 }
 

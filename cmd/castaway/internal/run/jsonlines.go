@@ -190,4 +190,6 @@ var messageNames = [...]string{
 	raft.KindInstallSnapshot:      "install-snapshot",
 	raft.KindInstallSnapshotReply: "install-snapshot-reply",
 	raft.KindTimeoutNow:           "timeout-now",
+	raft.KindPing:                 "ping",
+	raft.KindPingReply:            "ping-reply",
 }

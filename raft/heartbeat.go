@@ -1,0 +1,76 @@
+package raft
+
+// The paper's heartbeat, an empty AppendEntries, has two jobs. It reveals lost entries, so it must travel behind them.
+// And it keeps the follower from starting an election, so it must not wait behind much data. If a follower is far
+// behind, no message can do both. That follower also gets a Ping, which does only the second job.
+
+// heartbeat sends a message to every follower (§5.2).
+func (n *Node) heartbeat() {
+	n.lead.nextHeartbeat = n.now + n.config.HeartbeatInterval
+
+	for i := range n.lead.progress {
+		p := &n.lead.progress[i]
+		if p.state == probing {
+			p.paused = false // repeat the probe, which may have been lost
+		}
+		n.sendHeartbeat(p)
+		if n.isFarBehind(p) {
+			n.sendPing(p)
+		}
+	}
+}
+
+// sendHeartbeat sends follower p at least one AppendEntries or InstallSnapshot. That carries entries if p may receive
+// some, unless Options.EmptyHeartbeat is set.
+func (n *Node) sendHeartbeat(p *progress) {
+	sent := len(n.out.Sends)
+	if p.next < n.log.first() || !n.config.Options.EmptyHeartbeat {
+		n.replicate(p)
+	}
+
+	switch {
+	case len(n.out.Sends) > sent: // that message serves as the heartbeat
+	case p.state == snapshotting:
+		n.sendChunk(p, 0)
+	default:
+		n.sendAppend(p, nil)
+	}
+}
+
+// isFarBehind reports whether follower p may lack more than maxProbeBytes, so that a heartbeat may wait behind data.
+func (n *Node) isFarBehind(p *progress) bool {
+	// The size of compacted entries is known only if they are in flight. Otherwise, the follower gets the snapshot.
+	lacksCompacted := p.match < n.log.base.Index
+	if lacksCompacted && (p.inflightBytes > maxProbeBytes || n.snapshot.Size > maxProbeBytes) {
+		return true
+	}
+	return !n.fitsInProbe(p.match + 1)
+}
+
+// sendPing tells follower p that this member still leads.
+func (n *Node) sendPing(p *progress) {
+	n.send(p.id, &Ping{Term: n.term, Round: n.lead.round, Sent: n.now})
+}
+
+// handlePing is handleAppendEntries without the steps that concern the log.
+func (n *Node) handlePing(from ID, m *Ping) {
+	switch {
+	case m.Term < n.term:
+		n.ignore(Stale)
+		if n.config.Rules.RepliesToStaleTerm() {
+			n.send(from, &PingReply{Term: n.term, ReplyHeader: n.staleReplyHeader()})
+		}
+	case n.role == Leader:
+		n.ignore(Malformed) // a term has only one leader
+	default:
+		n.recordLeaderContact(m.Term, from)
+		n.send(from, &PingReply{Term: n.term, ReplyHeader: n.replyHeader(m.Round, m.Sent)})
+	}
+}
+
+// handlePingReply records that a follower still accepts this leader, which may confirm reads.
+func (n *Node) handlePingReply(from ID, m *PingReply) {
+	if p := n.acceptReply(from, m.Term, 0, m.ReplyHeader); p != nil {
+		n.afterReply(p)
+	}
+}
