@@ -162,7 +162,7 @@ func (w *World) sendToClient(member raft.ID, x scheduledEvent) {
 	c := &w.clients[x.client]
 	at := &c.connection(member).lastReplyArrival
 	latency := w.rng.Duration(c.nextKey(random.ResponseLatency, x.client), w.config.Network.Latency.Range)
-	*at = max(*at, w.now+latency)
+	*at = max(*at, w.departure(w.host(member))+latency)
 
 	x.from, x.sent = member, w.now
 	w.queue.add(*at, x)

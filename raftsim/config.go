@@ -181,7 +181,7 @@ type Snapshots struct {
 
 // DefaultConfig returns the configuration of a cluster with the given number of members, without clients or faults. The
 // members use etcd's Raft options, the election timeout of the Raft paper (150 to 300 ms, §9.3), and a heartbeat
-// interval of 50 ms. A message takes 1 to 5 ms, and an fsync 0.5 to 2 ms.
+// interval of 50 ms. Messages take 1 to 5 ms and arrive in order, and an fsync takes 0.5 to 2 ms.
 func DefaultConfig(members int) Config {
 	return Config{
 		Members: members,
@@ -194,7 +194,6 @@ func DefaultConfig(members int) Config {
 		},
 		Network: action.Link{
 			Latency: action.Latency{Range: unit.Range{Min: 1 * unit.Millisecond, Max: 5 * unit.Millisecond}},
-			Reorder: unit.Always,
 		},
 		Disk: Disk{
 			Write: unit.Range{Min: 10 * unit.Microsecond, Max: 50 * unit.Microsecond},

@@ -331,6 +331,9 @@ func (w *World) formatLinkState(from, to raft.ID) string {
 	if link.Drop > 0 {
 		text = fmt.Sprintf("drops %v", link.Drop)
 	}
+	if link.PacketLoss > 0 {
+		text += fmt.Sprintf(", loses %v of its packets", link.PacketLoss)
+	}
 	if link.Duplicate > 0 {
 		text += fmt.Sprintf(", duplicates %v", link.Duplicate)
 	}

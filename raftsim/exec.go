@@ -18,6 +18,7 @@ func (w *World) runAction(a action.Action) {
 		return
 	}
 
+	w.discardQueuedData()
 	w.restartSettleCheck(a)
 }
 

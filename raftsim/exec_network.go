@@ -77,6 +77,7 @@ func (w *World) toggleFlap(id uint64) {
 	if f, ok := w.network.ToggleFlap(id); ok {
 		a := action.Flap{A: w.targetsOf(f.A), B: w.targetsOf(f.B), OneWay: f.OneWay, Period: f.Period}
 		w.emit(trace.Event{Kind: trace.LinkFlapped, N: bit(f.Blocked), Action: a})
+		w.discardQueuedData()
 		w.queue.add(w.now+f.Period, scheduledEvent{kind: doFlap, number: id})
 	}
 }
@@ -176,10 +177,7 @@ func (w *World) execMessageFault(a action.MessageFault) (skipReason trace.Cause)
 	for _, x := range list {
 		switch a.Fault {
 		case action.Drop:
-			w.emit(trace.Event{
-				Kind: trace.MessageDropped, Member: x.from, Peer: x.member, Term: x.message.MessageTerm(),
-				Message: x.message, N: x.number, Cause: trace.CauseManualDrop, Sent: x.sent,
-			})
+			w.traceDrop(&x.scheduledEvent, trace.CauseManualDrop)
 		case action.Duplicate:
 			w.queue.add(x.at, x.scheduledEvent)
 			w.duplicateMessage(x.scheduledEvent, x.at+a.By)

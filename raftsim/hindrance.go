@@ -84,7 +84,7 @@ func (w *World) describeLink(from, to raft.ID) string {
 		return ""
 	case link.Drop > usual.Drop:
 		return lossyLink
-	case link.Latency.Max > usual.Latency.Max,
+	case link.Latency.Max > usual.Latency.Max, link.PacketLoss > usual.PacketLoss,
 		link.Bandwidth > 0 && (usual.Bandwidth == 0 || link.Bandwidth < usual.Bandwidth):
 		return slowLink
 	}

@@ -74,6 +74,9 @@ type host struct {
 	// isLongStall is set if the latest such fsync takes at least an election timeout.
 	isLongStall bool
 	inbox       []scheduledEvent
+	// syncEnd is when the latest WAL fsync that holds back outputs ends, and syncStep is the step that began it.
+	syncEnd  unit.Time
+	syncStep int64
 	// fatalErr is the reason why the member can never start again, or nil.
 	fatalErr error
 	// removedAt is the index of the entry that removed the member from the cluster, or 0.
@@ -221,6 +224,7 @@ func (w *World) startMember(h *host) {
 		return
 	}
 
+	w.discardQueuedData() // it was sent while h was down
 	h.storage.OpenLog(report.Torn, report.End)
 	h.incarnation++
 	h.replica = r
@@ -276,7 +280,7 @@ func (w *World) stopMember(h *host) {
 	h.inbox = nil
 	h.paused, h.stalled = false, false
 	h.timer.deadline = never
-	h.logSyncs = 0
+	h.logSyncs, h.syncEnd = 0, 0
 	h.transferTo = 0
 	h.wakeAt = raft.Never
 	w.safety.Stopped(h.id)
@@ -285,6 +289,7 @@ func (w *World) stopMember(h *host) {
 	h.offlineCore = w.readOfflineCore(h)
 	w.breakConnections(h.id)
 	w.breakStreams(h.id)
+	w.discardQueuedData()
 }
 
 // fireMemberTimer wakes h's replica because its next timeout, such as an election or heartbeat timeout, is due.
@@ -330,7 +335,6 @@ func (w *World) stepMember(h *host, input replica.Input) {
 		w.reportViolation(w.safety.SnapshotInstalled(h.id, s.Last.Index))
 	}
 	w.checkDurable(h)
-	w.trackLargestEntry(h, e.Appended)
 	w.reportViolation(w.safety.LogChanged(h.id, h.replica.Node(), e.Appended))
 
 	unreadable := false

@@ -197,13 +197,15 @@ func (w *World) sendsReliably(from, to raft.ID) bool {
 		return false
 	}
 
-	losesMessages := w.network.IsBlocked(from, to) || w.network.FlapPeriod(from, to) > 0 || link.Drop > 0
+	isLossy := link.Drop > 0 || link.PacketLoss > 0 // a few lost packets in a row outlast any election timeout
+	losesMessages := w.network.IsBlocked(from, to) || w.network.FlapPeriod(from, to) > 0 || isLossy
 	isSlowed := h.slowDisk.Factor > 1 || link.Latency != normal.Latency || link.Bandwidth != normal.Bandwidth
 	return (from == to || !losesMessages) && (!isSlowed || w.isTimely(from, to))
 }
 
-// minMessageSize is the size of a message, in bytes, that a link must be able to transmit in time.
-const minMessageSize = 1 << 10
+// heartbeatBytes is what a link must transmit in a heartbeat interval. A heartbeat may repeat a probe of 1 KiB, and
+// that must leave as much for everything else.
+const heartbeatBytes = 2 << 10
 
 // maxHarmlessRate is the largest error of a clock's rate, in parts per million, that is no fault for Liveness. It is
 // ten times that of a real clock. isTimely allows for it, and the deadlines of the check have far more slack. That
@@ -212,12 +214,15 @@ const maxHarmlessRate = 1000
 
 // isTimely reports whether the link from→to and the disks at its ends meet the timing requirement of §5.6.
 //
-// The paper only asks for broadcastTime ≪ electionTimeout. Here, a message takes up to messageDelay, and the largest
-// entry may occupy the link before it. Two waits must then fit into the shortest election timeout:
+// The paper only asks for broadcastTime ≪ electionTimeout. Here, a message takes up to messageDelay, and heartbeatBytes
+// may be ahead of it. More data does not matter, because pings and votes overtake that. Three waits must then fit into
+// the shortest election timeout:
 //
 //   - A follower waits for the next heartbeat. At worst, one arrives at once, and the next, which is sent an interval
 //     later, is as slow as possible: interval + delay + transmission.
 //   - A candidate waits for a vote, which takes a request and a response: 2*delay + transmission.
+//   - With CheckQuorum, a leader waits for the reply to its next heartbeat: interval + 2*delay + transmission, less
+//     the shortest time that the previous exchange can have taken.
 //
 // For example, with heartbeats every 50 ms, a timeout of 150 ms and unlimited bandwidth, the first allows a delay of
 // 100 ms, and the second only one of 75 ms.
@@ -235,13 +240,12 @@ func (w *World) isTimely(from, to raft.ID) bool {
 		return 2*delay <= timeout // there is no link, so only the disk counts
 	}
 
-	transmission := network.TransmissionTime(link, int64(max(minMessageSize, w.largestEntry)))
+	transmission := network.TransmissionTime(link, heartbeatBytes)
 	heartbeatGap := timing.Heartbeat + delay + transmission
 	roundTrip := 2*delay + transmission
-
-	// On a slower link, messages of that size would queue up even at one per heartbeat.
-	carriesHeartbeats := network.TransmissionTime(link, minMessageSize) <= timing.Heartbeat
-	return carriesHeartbeats && max(heartbeatGap, roundTrip) <= timeout
+	replyGap := timing.Heartbeat + roundTrip - 2*link.Latency.Min
+	keepsQuorum := !w.config.Options.CheckQuorum || replyGap <= timeout
+	return transmission <= timing.Heartbeat && max(heartbeatGap, roundTrip) <= timeout && keepsQuorum
 }
 
 // messageDelay returns the longest latency of the link from→to, plus the longest sync at either end.
@@ -252,17 +256,6 @@ func (w *World) messageDelay(from, to raft.ID) unit.Time {
 		return sync
 	}
 	return sync + w.network.Settings(from, to).Latency.Max
-}
-
-// trackLargestEntry updates w.largestEntry after h has appended entries from index first on, or none if that is 0.
-func (w *World) trackLargestEntry(h *host, first raft.Index) {
-	if first == 0 || h.role != raft.Leader {
-		return
-	}
-	for i, n := first, h.core(); i <= n.Last().Index; i++ {
-		e, _ := n.Entry(i)
-		w.largestEntry = max(w.largestEntry, e.WireSize())
-	}
 }
 
 // hasLostQuorum reports whether the running members can't elect a leader, even if they reach each other.

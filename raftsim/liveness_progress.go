@@ -234,17 +234,16 @@ func (w *World) timeToTransfer(leader, id raft.ID) unit.Time {
 	}
 
 	limits := w.raftLimits()
-	window := min(limits.MaxInflight*minMessageSize, limits.MaxInflightBytes)
-	if c.Options.StopAndWait {
-		window = min(window, minMessageSize)
+	batches := min(entries, entries/c.Batch+logBytes/min(limits.MaxInflightBytes, limits.MaxMessageBytes))
+	if w.network.Settings(leader, id).Reorder > 0 {
+		logBytes *= 1 + batches // each batch may be overtaken, and the leader then repeats all that follow it
 	}
-	messages := min(entries, entries/c.Batch+logBytes/min(window, limits.MaxMessageBytes)) +
-		snapshotBytes/min(c.Snapshots.Chunk, max(window, minMessageSize))
+	messages := batches + snapshotBytes/c.Snapshots.Chunk
 	header := raft.WireSize(&raft.AppendEntries{})
 	bytes := logBytes + snapshotBytes + messages*header
 	if !c.Options.FastBacktrack { // the leader finds the end of the member's log one entry at a time
 		messages += entries
-		bytes += entries * min(logBytes+header, minMessageSize/2)
+		bytes += entries * min(logBytes+header, heartbeatBytes/2)
 	}
 
 	transmission := network.TransmissionTime(w.network.Settings(leader, id), int64(bytes))

@@ -2,6 +2,7 @@ package raftsim
 
 import (
 	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raftsim/internal/network"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/replica"
@@ -17,7 +18,7 @@ func (w *World) sendMessage(from, to raft.ID, m raft.Message) {
 	e := trace.Event{Kind: trace.MessageSent, Member: from, Peer: to, Term: term, Message: m, N: id, Sent: w.now}
 	w.emit(e)
 
-	route := w.network.Route(w.now, from, to, m)
+	route := w.network.Route(w.departure(w.host(from)), from, to, m)
 	if route.Dropped != trace.NoCause {
 		e.Kind, e.Cause = trace.MessageDropped, route.Dropped
 		w.emit(e)
@@ -68,6 +69,43 @@ func (w *World) deliverMessage(x scheduledEvent) {
 	if e.Kind == trace.MessageDelivered {
 		w.stepMember(to, replica.Receive{From: x.from, Message: x.message})
 	}
+}
+
+// discardQueuedData drops the messages of each data stream that has a queue and is broken. Otherwise, new data would
+// wait behind messages that will be lost or rejected. A new bandwidth breaks a stream too, because arrival times are
+// fixed when a message is sent.
+func (w *World) discardQueuedData() {
+	for i := range w.hosts {
+		for j := range w.hosts {
+			from, to := &w.hosts[i], &w.hosts[j]
+			switch bandwidth, isQueued := w.network.QueuedData(w.now, from.id, to.id); {
+			case !isQueued:
+			case w.network.IsBlocked(from.id, to.id):
+				w.resetDataStream(from.id, to.id, trace.CausePartition)
+			case from.replica == nil || to.replica == nil || bandwidth != w.network.Settings(from.id, to.id).Bandwidth:
+				w.resetDataStream(from.id, to.id, trace.CauseStreamReset)
+			}
+		}
+	}
+}
+
+// resetDataStream drops all messages in flight on the data stream from→to.
+func (w *World) resetDataStream(from, to raft.ID, cause trace.Cause) {
+	w.network.ResetData(from, to)
+	isOnStream := func(x *scheduledEvent) bool {
+		return x.kind == doDeliver && x.from == from && x.member == to && network.IsData(x.message)
+	}
+	for _, x := range w.queue.remove(isOnStream) {
+		w.traceDrop(&x.scheduledEvent, cause)
+	}
+}
+
+// traceDrop reports that the message in flight x is dropped.
+func (w *World) traceDrop(x *scheduledEvent, cause trace.Cause) {
+	w.emit(trace.Event{
+		Kind: trace.MessageDropped, Member: x.from, Peer: x.member, Term: x.message.MessageTerm(),
+		Message: x.message, N: x.number, Cause: cause, Sent: x.sent,
+	})
 }
 
 // bit returns 1 for true and 0 for false.

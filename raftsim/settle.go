@@ -246,6 +246,7 @@ func wholeMillis(t unit.Time) unit.Time { return t - t%unit.Millisecond }
 // endFaults heals the network, repairs and restarts members, resumes clients, and disarms pending When actions.
 func (w *World) endFaults() {
 	w.network.EndFaults(w.now)
+	w.discardQueuedData()
 	for i := range w.hosts {
 		if h := &w.hosts[i]; !h.absent {
 			w.endMemberFaults(h)

@@ -31,7 +31,7 @@ func (w *World) persist(h *host, e *replica.Effects) {
 		s.BeginSync(storage.LogDir)
 		h.logSyncs++
 		h.syncingIndex = h.replica.Node().Last().Index
-		w.stall(h, w.scheduleSyncEnd(h, h.logSyncs, scheduledEvent{kind: doLogSynced}))
+		w.blockOnSync(h, w.scheduleSyncEnd(h, h.logSyncs, scheduledEvent{kind: doLogSynced}))
 	}
 	if e.Trim > 0 {
 		s.Trim(e.Trim, h.replica.Node())
@@ -213,17 +213,30 @@ func (w *World) sectorLoss(h *host) func(i int) bool {
 // errSync is reported when an injected disk fault makes an fsync fail.
 var errSync = errors.New("fsync: input/output error")
 
-// In etcd, the goroutine that drives the Raft core also saves the log. While an fsync hangs, that goroutine sends no
-// heartbeats, hands over no committed entries and counts no ticks, so that the others elect a new leader. With
-// Options.BlockingSync, a member does the same: it stalls, and all its events wait.
+// In etcd, one goroutine saves the log, sends the messages, and hands over the committed entries. So during an fsync,
+// nothing leaves the member. If a leader's fsync hangs, the others elect a new one. Options.BlockingSync imitates that
+// in two ways, which delay a request about equally:
 //
-// A sync that is shorter than a heartbeat interval delays no message for longer than that, which
-// the others don't notice. Members don't stall for it, so that runs with healthy disks stay fast.
+//   - During an fsync of up to a heartbeat interval, the member handles its inputs, but its outputs wait. So a
+//     scenario's actions, such as a forced timeout, still find a healthy member responsive.
+//   - During a longer one, the member stalls: its inputs and timers wait. As in etcd, it then counts no ticks.
 
-// stall blocks member h's process during a WAL fsync of the given duration, as happens in etcd. It does so only if
-// Options.BlockingSync is set and the fsync outlasts a heartbeat interval.
-func (w *World) stall(h *host, duration unit.Time) {
-	if h.stalled || !w.config.Options.BlockingSync || duration <= w.config.Timing.Heartbeat {
+// departure returns when a message or a response that member h sends now leaves it. Those of the step that begins an
+// fsync leave before it, so that a leader writes in parallel with its followers (thesis §10.2.1).
+func (w *World) departure(h *host) unit.Time {
+	if h.syncStep == w.steps {
+		return w.now
+	}
+	return max(w.now, h.syncEnd)
+}
+
+// blockOnSync blocks member h during a WAL fsync of the given duration, if Options.BlockingSync is set.
+func (w *World) blockOnSync(h *host, duration unit.Time) {
+	if h.stalled || !w.config.Options.BlockingSync {
+		return
+	}
+	if duration <= w.config.Timing.Heartbeat {
+		h.syncEnd, h.syncStep = w.now+duration, w.steps
 		return
 	}
 
@@ -275,7 +288,7 @@ func (w *World) setDiskSlowdown(h *host, fault action.SlowDisk) {
 
 		remaining := (at - w.now) / slowdown(before, x.kind) * slowdown(fault, x.kind)
 		if x.kind == doLogSynced && h.replica != nil {
-			w.stall(h, remaining)
+			w.blockOnSync(h, remaining)
 		}
 		return w.now + remaining
 	})

@@ -67,8 +67,6 @@ type World struct {
 	responses     responseCheck
 	settle        settleCheck
 	probesSent    uint64
-	// largestEntry is the size of the largest log entry so far, in bytes.
-	largestEntry int
 	// draining stops workloads from sending new requests, so that the cluster can quiesce after all faults end.
 	draining bool
 	// lastStepped is the member whose replica ran last. A panic in the user's state machine is attributed to it.
@@ -117,7 +115,7 @@ func New(c Config) (*World, error) {
 	}
 
 	// Responsiveness is not checked if the configuration alone can lose or hold up a request.
-	w.responses.disabled = c.Network.Drop > 0 || c.Network.Bandwidth > 0 ||
+	w.responses.disabled = c.Network.Drop > 0 || c.Network.PacketLoss > 0 || c.Network.Bandwidth > 0 ||
 		c.RaftLimits.MaxUncommittedBytes > 0 // the leader may drop forwarded proposals
 
 	for i := range c.Members {

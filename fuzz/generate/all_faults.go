@@ -38,6 +38,7 @@ func randomCluster(rng Source) raftsim.Config {
 		c.Options.NoOp = rng.CoinFlip("no-op")
 	}
 
+	c.Network.Reorder = unit.Always
 	c.Network.Drop = unit.PerMillion(rng("drop", 200_001))
 	longest := unit.Time(1+rng("latency", 20)) * unit.Millisecond
 	c.Network.Latency.Range = unit.Range{Min: longest / unit.Time(1+rng("shortest", 4)), Max: longest}

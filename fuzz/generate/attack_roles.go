@@ -28,6 +28,7 @@ func AcrossRoles(p *Profile, core *Core, rng Source) (fuzz.Case, fuzz.Observer) 
 	// The cluster is fast and its timers are slow, so that only the observer changes roles.
 	standard := raftsim.DefaultConfig(c.Members)
 	c.Network, c.Disk, c.Timing = standard.Network, standard.Disk, longTiming
+	c.Network.Reorder = unit.Always // held messages must not hold up later ones
 	c.Schedule = nil
 
 	// Only a disk that returns to an earlier state lets a member's term decrease.

@@ -72,7 +72,7 @@ func addManualClient(c *raftsim.Config, name string, timeout unit.Time) {
 func FaultFree(p *Profile, rng Source) fuzz.Case {
 	c := Case(p, rng).Config
 	c.Schedule = nil
-	c.Network.Drop = 0
+	c.Network.Drop, c.Network.PacketLoss = 0, 0
 	c.Network.Bandwidth = 0
 	c.RaftLimits.MaxUncommittedBytes = 0 // it allows the leader to drop proposals
 
@@ -135,6 +135,7 @@ func randomizeCluster(rng Source, s *featureSet, c *raftsim.Config) {
 	c.Network.Bandwidth = mix.Pick[int64](rng, "bandwidth", 0, 1_000_000, 2_000_000)
 	if s[drops] {
 		c.Network.Drop = unit.PerMillion(rng("drop", 200_001))
+		c.Network.PacketLoss = randomPacketLoss(rng)
 	}
 	if s[duplicates] {
 		c.Network.Duplicate = unit.PerMillion(rng("duplicate", 200_000))

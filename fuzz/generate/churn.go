@@ -17,6 +17,7 @@ import (
 func Churn(p *Profile, rng Source) fuzz.Case {
 	c := raftsim.DefaultConfig(mix.Pick(rng, "members", 3, 3, 3, 3, 4, 5))
 	c.Seed = uint64(rng("seed", 1<<30))
+	c.Network.Reorder = unit.Always
 	for _, option := range independentOptions(&c.Options) {
 		*option = rng.CoinFlip("option")
 	}

@@ -145,6 +145,7 @@ func varyWorkload(rng Source, w raftsim.Workload) {
 	case *workload.Register:
 		w.Prefix, w.Requests = varyKey(rng, w.Prefix, limit)
 		w.Keys = vary(rng, "keys", w.Keys, 1, 1000)
+		w.ValueSize = vary(rng, "value size", 0, 16, 2048)
 		w.Writes = varyShare(rng, "writes", w.Writes)
 		w.Serializable = varyShare(rng, "serializable", w.Serializable)
 	case *workload.Bank:

@@ -354,7 +354,16 @@ func randomLink(s *scheduleBuilder) *action.Link {
 	link.Drop = varyShare(s.rng, "loss", unit.PerMillion(s.rng("loss", 500_000)))
 	link.Duplicate = varyShare(s.rng, "duplicate", link.Duplicate)
 	link.Reorder = varyShare(s.rng, "reorder", link.Reorder)
+	link.PacketLoss = randomPacketLoss(s.rng)
 	return &link
+}
+
+// randomPacketLoss usually returns 0, and otherwise a rate from 0.5% to 64%.
+func randomPacketLoss(rng Source) unit.PerMillion {
+	if !isUnusual(rng, "packet loss") {
+		return 0
+	}
+	return unit.Always / 200 << rng("packet loss", 8)
 }
 
 // randomMessageFault returns an action that drops, delays or duplicates a Raft message. The message's endpoints, kind

@@ -25,6 +25,7 @@ func Textbook(rng Source, members, rounds int, lateVotes bool) (fuzz.Case, fuzz.
 	c.Config.Options.Forward = true // so that a client can see a follower's store
 	c.Config.Options.EmptyHeartbeat = rng.OneInThree("empty heartbeat")
 	c.Config.Benign = true
+	c.Config.Network.Reorder = unit.Always
 	c.Config.Batch = mix.Pick(rng, "batch", 64, 64, 64, 1)
 	c.Config.Timing.Election = unit.Range{Min: 100 * unit.Second, Max: 200 * unit.Second}
 	addManualClient(&c.Config, "A", 10*ms)

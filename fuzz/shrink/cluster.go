@@ -84,6 +84,7 @@ func (s *Shrinker) resetSettings() {
 		func(c *raftsim.Config) { c.Network = defaults.Network },
 		func(c *raftsim.Config) { c.Network.Drop = 0 },
 		func(c *raftsim.Config) { c.Network.Duplicate = 0 },
+		func(c *raftsim.Config) { c.Network.PacketLoss = 0 },
 		func(c *raftsim.Config) { c.Network.Bandwidth = 0 },
 		func(c *raftsim.Config) { c.Network.Reorder = unit.Always },
 		func(c *raftsim.Config) { c.Network.Reorder = 0 },

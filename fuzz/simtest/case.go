@@ -26,6 +26,9 @@ func (r *runner) newCase(seed uint64) fuzz.Case {
 	config := r.config(seed)
 	varySnapshots(&config.Snapshots, seed)
 	if len(config.Schedule) == 0 {
+		if config.Network.Reorder == 0 && seed%4 != 0 { // like the other faults, reordering needs no setting
+			config.Network.Reorder = unit.Always
+		}
 		config.Schedule = generate.Faults(&config, faultPhaseLength, mix.NewSource(seed))
 		if config.Machine != nil && seed%3 == 1 {
 			prependLateRequests(&config)

@@ -1,6 +1,7 @@
 package action
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -168,6 +169,9 @@ type Link struct {
 	// Reorder is the probability that a message can overtake earlier ones. All others arrive in
 	// order.
 	Reorder unit.PerMillion
+	// PacketLoss is the probability that a packet is lost, below 100%. As with TCP, that loses no message, but delays
+	// it and those behind it.
+	PacketLoss unit.PerMillion
 	// Bandwidth in bytes per second; 0 means unlimited.
 	Bandwidth int64
 }
@@ -180,6 +184,7 @@ type Latency struct {
 
 func (l *Link) String() string {
 	text := fmt.Sprintf("latency %v drop %v duplicate %v reorder %v", l.Latency, l.Drop, l.Duplicate, l.Reorder)
+	text += " packet-loss " + l.PacketLoss.String()
 	return text + " bandwidth " + FormatBandwidth(l.Bandwidth)
 }
 
@@ -232,6 +237,9 @@ func (l *Link) Validate() error {
 		if x.probability > unit.Always {
 			return fmt.Errorf("%s: %d millionths are more than 100%%", x.name, x.probability)
 		}
+	}
+	if l.PacketLoss >= unit.Always {
+		return errors.New("packet-loss: it must be less than 100%; to lose everything, use a partition")
 	}
 	if l.Bandwidth < 0 {
 		return fmt.Errorf("bandwidth: %d bytes per second are negative", l.Bandwidth)

@@ -63,10 +63,12 @@ const (
 	DamageOffset
 	// Workload covers the random draws with which a client generates its requests.
 	Workload
+	// PacketLoss is the seed that decides which packets of a message are lost.
+	PacketLoss
 )
 
 // numPurposes is the number of kinds of random choices, such as message latency or election timeout.
-const numPurposes = int(Workload) + 1
+const numPurposes = int(PacketLoss) + 1
 
 // Purposes returns every kind of random choice (message latency, election timeout and so on), in numeric order.
 func Purposes() []Purpose {
@@ -98,6 +100,7 @@ func (p Purpose) String() string {
 		TornWrite:        "torn",
 		DamageOffset:     "damage",
 		Workload:         "workload",
+		PacketLoss:       "packet-loss",
 	}[p]
 }
 
@@ -115,7 +118,7 @@ const (
 // That determines the meaning of Key.From and Key.To.
 func (p Purpose) Scope() Scope {
 	switch p {
-	case Latency, Drop, Duplicate, Reorder, DuplicateLatency:
+	case Latency, Drop, Duplicate, Reorder, DuplicateLatency, PacketLoss:
 		return PerLink
 	case ElectionTimeout, DiskWrite, DiskSync, SectorLoss, ClockOffset, ClockRate, TornWrite, DamageOffset:
 		return PerMember

@@ -206,6 +206,7 @@ func linkSettings(l *action.Link) []setting {
 		probabilitySetting("drop", &l.Drop),
 		probabilitySetting("duplicate", &l.Duplicate),
 		probabilitySetting("reorder", &l.Reorder),
+		probabilitySetting("packet-loss", &l.PacketLoss),
 		wordSetting("bandwidth", "bytes per second such as 1MiB, or "+action.Unlimited,
 			action.ParseBandwidth, action.FormatBandwidth, &l.Bandwidth),
 	}

@@ -94,6 +94,8 @@ const (
 	CauseUsedID
 	// CauseQueueFull: too many messages are waiting for a link with limited bandwidth.
 	CauseQueueFull
+	// CauseStreamReset: a member stopped, or the bandwidth changed, while data was waiting for the link.
+	CauseStreamReset
 )
 
 // Name returns c's stable identifier in JSON output, such as "no-leader".
@@ -105,6 +107,7 @@ var causeNames = [...]string{
 	CausePartition:      "cut",
 	CauseLoss:           "loss",
 	CauseQueueFull:      "queue-full",
+	CauseStreamReset:    "stream-reset",
 	CauseDown:           "down",
 	CauseUp:             "up",
 	CauseNoLeader:       "no-leader",
@@ -150,6 +153,7 @@ var causeTemplates = [...]string{
 	CausePartition:      "the link is partitioned",
 	CauseLoss:           "the network lost it",
 	CauseQueueFull:      "the link's queue is full",
+	CauseStreamReset:    "its connection was reset",
 	CauseDown:           "% is down",
 	CauseUp:             "% is up",
 	CauseNoLeader:       "there is no running leader",

@@ -60,7 +60,7 @@ func (n *Network) SetLink(s LinkSet, settings *action.Link) {
 	settings = cmp.Or(settings, &n.defaults)
 	n.forEachLink(s, func(l *link) {
 		if settings.Bandwidth != l.settings.Bandwidth {
-			l.busyUntil = 0 // the queued messages keep their arrival times, but don't use the new bandwidth
+			l.control = stream{} // its queued messages keep their arrival times, but hold up no others
 		}
 		l.settings = *settings
 	})
@@ -75,16 +75,18 @@ func (n *Network) Override(from, to raft.ID) *action.Link {
 	return nil
 }
 
-// EndFaults heals all links, and gives them the default settings but without drops or duplicates. Messages that a
+// EndFaults heals all links, and gives them the default settings but without losses or duplicates. Messages that a
 // fault has delayed still arrive, but no longer hold up others.
 func (n *Network) EndFaults(now unit.Time) {
 	all, reliable := LinkSet{A: Everyone, B: Everyone}, n.defaults
-	reliable.Drop, reliable.Duplicate = 0, 0
+	reliable.Drop, reliable.Duplicate, reliable.PacketLoss = 0, 0, 0
 	n.newLink = reliable
 	n.Heal(all)
 	n.SetLink(all, &reliable)
 	n.forEachLink(all, func(l *link) {
-		l.lastOrderedArrival = min(l.lastOrderedArrival, max(now, l.busyUntil)+reliable.Latency.Max)
+		for _, s := range []*stream{&l.data, &l.control} {
+			s.lastOrderedArrival = min(s.lastOrderedArrival, max(now, s.busyUntil)+reliable.Latency.Max)
+		}
 	})
 }
 

@@ -31,10 +31,9 @@ type link struct {
 	// blocked is set while a partition drops all messages.
 	blocked  bool
 	settings action.Link
-	// lastOrderedArrival is the arrival time of the last message that must not be overtaken. busyUntil is the time at
-	// which a link with limited bandwidth has transmitted all previous messages.
-	lastOrderedArrival, busyUntil unit.Time
-	counters                      [raft.NumMessageKinds]messageCounter
+	// data carries the messages for which IsData is true, and control all others.
+	data, control stream
+	counters      [raft.NumMessageKinds]messageCounter
 }
 
 // messageCounter numbers the Raft messages of one type on one link. The count restarts with each higher term.
@@ -74,7 +73,7 @@ func (n *Network) link(from, to raft.ID) *link {
 	return &n.links[(int(from)-1)*n.members+int(to)-1]
 }
 
-// maxQueueTime bounds the queue of a link with limited bandwidth. A message that would wait longer is dropped.
+// maxQueueTime bounds the queue of a stream with limited bandwidth. A message that would wait longer is dropped.
 const maxQueueTime = 10 * unit.Second
 
 // Settings returns the latency, loss and bandwidth of the link from→to. The caller must not change them.
@@ -83,7 +82,8 @@ func (n *Network) Settings(from, to raft.ID) *action.Link { return &n.link(from,
 // Backlog returns how long earlier messages hold up one that is sent on the link from→to now, beyond its latency.
 func (n *Network) Backlog(now unit.Time, from, to raft.ID) unit.Time {
 	l := n.link(from, to)
-	return max(now, l.busyUntil, l.lastOrderedArrival-l.settings.Latency.Max) - now
+	lastArrival := max(l.data.lastOrderedArrival, l.control.lastOrderedArrival)
+	return max(now, l.data.busyUntil, l.control.busyUntil, lastArrival-l.settings.Latency.Max) - now
 }
 
 // TransmissionTime returns how long a link with these settings takes to transmit a number of bytes.
@@ -120,8 +120,8 @@ func (n *Network) Route(now unit.Time, from, to raft.ID, m raft.Message) (r Rout
 		return Route{Dropped: trace.CausePartition}
 	}
 
-	settings := &l.settings
-	if l.busyUntil > now+maxQueueTime {
+	settings, s := &l.settings, l.streamOf(m)
+	if s.busyUntil > now+maxQueueTime {
 		return Route{Dropped: trace.CauseQueueFull}
 	}
 	key.Purpose = random.Drop
@@ -130,12 +130,12 @@ func (n *Network) Route(now unit.Time, from, to raft.ID, m raft.Message) (r Rout
 	}
 
 	r.Name = action.MessageName{From: from, To: to, Kind: key.Kind, Term: raft.Term(key.Term), Ordinal: key.Ordinal}
-	r.Arrival = n.arrivalTime(now, l, settings, key, m)
+	r.Arrival = n.arrivalTime(now, l, s, key, m)
 
 	key.Purpose = random.Duplicate
 	if n.rng.Happens(key, settings.Duplicate) {
 		key.Purpose = random.DuplicateLatency
-		departure := max(now, l.busyUntil) // the copy is made on the way, after the link's queue
+		departure := max(now, s.busyUntil) // the copy is made on the way, after the link's queue
 		r.DuplicateArrival = departure + n.rng.Sample(key, settings.Latency.Range, settings.Latency.Shape)
 	}
 	return r
@@ -151,25 +151,4 @@ func (l *link) nextKey(from, to raft.ID, m raft.Message) random.Key {
 	}
 	c.n++
 	return random.Key{Kind: kind, From: uint16(from), To: uint16(to), Term: uint64(c.term), Ordinal: c.n}
-}
-
-// arrivalTime returns when message m, sent on link l at time now, arrives under the bandwidth, latency and reordering
-// in settings. key identifies m's random choices.
-func (n *Network) arrivalTime(now unit.Time, l *link, settings *action.Link, key random.Key, m raft.Message) unit.Time {
-	at := now
-	if settings.Bandwidth > 0 {
-		l.busyUntil = max(l.busyUntil, now) + TransmissionTime(settings, int64(raft.WireSize(m)))
-		at = l.busyUntil
-	}
-
-	key.Purpose = random.Latency
-	at += n.rng.Sample(key, settings.Latency.Range, settings.Latency.Shape)
-
-	key.Purpose = random.Reorder
-	if settings.Reorder < unit.Always && !n.rng.Happens(key, settings.Reorder) {
-		// The message keeps its place: it arrives no earlier than the previous one that did.
-		l.lastOrderedArrival = max(l.lastOrderedArrival, at)
-		return l.lastOrderedArrival
-	}
-	return at
 }

@@ -30,6 +30,7 @@ func formatLink(defaults *action.Link, v *raftsim.LinkView) string {
 		note(l.Latency != defaults.Latency, l.Latency.String())
 		note(l.Drop != defaults.Drop, "drops "+l.Drop.String())
 		note(l.Duplicate != defaults.Duplicate, "duplicates "+l.Duplicate.String())
+		note(l.PacketLoss != defaults.PacketLoss, "packet loss "+l.PacketLoss.String())
 		note(l.Reorder != defaults.Reorder, "reorders "+l.Reorder.String())
 		note(l.Bandwidth != defaults.Bandwidth, formatBandwidth(l.Bandwidth))
 	}

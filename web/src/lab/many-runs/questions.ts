@@ -26,6 +26,7 @@ export const readyQuestions: readonly Question[] = [
   { title: "3 or 5 members", text: textOf("regions"), measure: "latency", seeds: 20 },
   { title: "PreVote", text: textOf("pre-vote"), measure: "write-gap", seeds: 20 },
   { title: "CAS retries", text: textOf("contention"), measure: "failed-compares", seeds: 10 },
+  { title: "A slow disk", text: textOf("slow-disk"), measure: "latency", seeds: 20 },
 ];
 
 /** Returns the run that is open in the lab, including the user's actions. */

@@ -1,0 +1,119 @@
+package network
+
+import (
+	"github.com/castaway-kv/castaway/internal/mix"
+	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/random"
+	"github.com/castaway-kv/castaway/raftsim/unit"
+)
+
+// stream is one of the two connections of a link.
+type stream struct {
+	// lastSent is when the latest message was sent.
+	lastSent unit.Time
+	// lastOrderedArrival is the arrival time of the last message that must not be overtaken.
+	lastOrderedArrival unit.Time
+	// With limited bandwidth, all messages are transmitted at busyUntil. That was computed for this bandwidth.
+	busyUntil unit.Time
+	bandwidth int64
+}
+
+// IsData reports whether m travels on the data stream. That includes empty appends and chunks, which must stay behind
+// the data that they ask about. etcd sends proposals with its heartbeats instead, so large ones can cause an election.
+func IsData(m raft.Message) bool {
+	switch m.(type) {
+	case *raft.AppendEntries, *raft.InstallSnapshot, *raft.ForwardProposal:
+		return true
+	}
+	return false
+}
+
+func (l *link) streamOf(m raft.Message) *stream {
+	if IsData(m) {
+		return &l.data
+	}
+	return &l.control
+}
+
+// arrivalTime returns when message m arrives, if it is sent now on stream s of link l. key identifies m's random
+// choices.
+func (n *Network) arrivalTime(now unit.Time, l *link, s *stream, key random.Key, m raft.Message) unit.Time {
+	at, settings := now, &l.settings
+	if settings.Bandwidth > 0 {
+		at = l.transmit(now, s, raft.WireSize(m))
+	}
+	if settings.PacketLoss > 0 {
+		key.Purpose = random.PacketLoss
+		at += retransmissionDelay(n.rng.Choose(key, 1<<30), settings, raft.WireSize(m), now-s.lastSent)
+	}
+	s.lastSent = now
+
+	key.Purpose = random.Latency
+	at += n.rng.Sample(key, settings.Latency.Range, settings.Latency.Shape)
+
+	key.Purpose = random.Reorder
+	if settings.Reorder < unit.Always && !n.rng.Happens(key, settings.Reorder) {
+		// The message keeps its place: it arrives no earlier than the previous one that did.
+		s.lastOrderedArrival = max(s.lastOrderedArrival, at)
+		return s.lastOrderedArrival
+	}
+	return at
+}
+
+// transmit adds size bytes to the queue of stream s, and returns when the last of them leaves.
+func (l *link) transmit(now unit.Time, s *stream, size int) unit.Time {
+	duration := TransmissionTime(&l.settings, int64(size))
+	if s == &l.control && l.data.busyUntil > now {
+		// Two busy connections get half of the bandwidth each. The queued data has its arrival times already, so the
+		// data that is sent later pays for this message.
+		l.data.busyUntil += duration
+		duration *= 2
+	}
+
+	s.busyUntil, s.bandwidth = max(s.busyUntil, now)+duration, l.settings.Bandwidth
+	return s.busyUntil
+}
+
+const (
+	// packetSize is the payload of a TCP segment on Ethernet.
+	packetSize = 1448
+	// minRetransmissionTimeout is that of Linux.
+	minRetransmissionTimeout = 200 * unit.Millisecond
+	// maxLosses is how often one packet can be lost. That takes over 6 s, and etcd reconnects after 5 s of silence.
+	maxLosses = 6
+)
+
+// retransmissionDelay returns how long TCP needs to replace the lost packets of a message of size bytes. seed decides
+// which are lost. With 0, the benign choice, none are.
+//
+// The sender learns of a loss one round trip after it has sent the next packet, or else from a timeout. For the last
+// packet of a message, the next is that of the next message, which is still unknown. So idle, the time since the
+// previous message, stands in for the time until the next. A repeated loss needs a timeout, which doubles each time
+// (RFC 6298).
+func retransmissionDelay(seed uint64, settings *action.Link, size int, idle unit.Time) (delay unit.Time) {
+	rng := mix.Hash(seed)
+	isLost := func() bool { return seed != 0 && rng.IntN(int(unit.Always)) < int(settings.PacketLoss) }
+	roundTrip := settings.Latency.Min + settings.Latency.Max
+
+	for ; size > 0 && delay < unit.MaxDuration; size -= packetSize {
+		for losses := 0; losses < maxLosses && isLost(); losses++ {
+			delay += roundTrip
+			if losses > 0 {
+				delay += minRetransmissionTimeout << (losses - 1)
+			} else if size <= packetSize {
+				delay += min(idle, minRetransmissionTimeout)
+			}
+		}
+	}
+	return delay
+}
+
+// QueuedData reports whether data waits to be transmitted on the link from→to, and for which bandwidth it was queued.
+func (n *Network) QueuedData(now unit.Time, from, to raft.ID) (bandwidth int64, isQueued bool) {
+	s := &n.link(from, to).data
+	return s.bandwidth, s.busyUntil > now
+}
+
+// ResetData replaces the data stream from→to by an empty one. The caller must drop its messages in flight.
+func (n *Network) ResetData(from, to raft.ID) { n.link(from, to).data = stream{} }
