@@ -81,12 +81,13 @@ func (p *progress) hash(h *mix.Hash) {
 func (r *readState) hash(h *mix.Hash) {
 	hashUints(h, uint64(r.retryAt), uint64(len(r.queue)))
 	for _, q := range r.queue {
-		hashUints(h, uint64(q.from), uint64(q.index), q.round)
+		hashUints(h, uint64(q.from), uint64(q.index), q.round, uint64(q.deadline))
 		q.request.hash(h)
 	}
 	h.Word(uint64(len(r.forwarded)))
 	for _, a := range r.forwarded {
 		a.Request.hash(h)
+		h.Word(uint64(a.Deadline))
 		if a.Query != "" {
 			h.String(a.Query)
 		}

@@ -1,5 +1,7 @@
 package raft
 
+import "time"
+
 // Input is an event for a member to process: a value of one of the types Wake, Campaign, Receive,
 // Propose, ProposeBatch, Read, QueryResponse, Change, Transfer, Written, SnapshotTaken, SnapshotUnreadable and
 // SnapshotReceived.
@@ -36,6 +38,9 @@ type Read struct {
 	// Query optionally carries an application request that only the leader can evaluate, such as for a lease's
 	// remaining time. A follower forwards it with the read. Raft does not interpret it.
 	Query string
+	// Deadline is when the client gives up, by this member's clock, or 0 for never. Afterwards the read is not sent
+	// again, and is refused with TimedOut within an election timeout.
+	Deadline time.Duration
 }
 
 // QueryResponse is the input that carries the leader's result for a follower's Read.Query, such as a lease's remaining

@@ -91,6 +91,7 @@ func (n *Node) tickLeader() {
 	if n.now >= n.lead.nextQuorumCheck {
 		n.lead.nextQuorumCheck = n.now + n.config.MinElectionTimeout
 		n.checkQuorum()
+		n.expireQueuedReads()
 	}
 	if n.role == Leader && n.now >= n.lead.nextHeartbeat { // checkQuorum may have made it step down
 		n.heartbeat()

@@ -144,6 +144,8 @@ type ReadIndex struct {
 	// Query optionally carries an application request that only the leader can evaluate, such as a lease keep-alive.
 	// Raft does not interpret it. The response comes back in ReadIndexReply.Result.
 	Query string
+	// Timeout is how much longer the client waits, or 0 if it has no deadline.
+	Timeout time.Duration
 }
 
 // ReadIndexReply is the reply to ReadIndex.

@@ -167,12 +167,14 @@ const (
 	ChangePending
 	// BadChange: the requested configuration is invalid or already in force.
 	BadChange
+	// TimedOut: the read was not confirmed by its deadline.
+	TimedOut
 )
 
 func (r RefusalReason) String() string {
 	return [...]string{
 		"no leader", "not leader", "leader changed", "leadership is being transferred",
-		"too much is uncommitted", "a configuration change is pending", "not a valid change",
+		"too much is uncommitted", "a configuration change is pending", "not a valid change", "timed out",
 	}[r]
 }
 

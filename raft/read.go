@@ -21,6 +21,8 @@ type queuedRead struct {
 	from    ID
 	request RequestID
 	query   string
+	// deadline is when the client gives up, or 0.
+	deadline time.Duration
 	// index is the read index, and round the round of heartbeats that confirms it. Both are 0 until that round starts.
 	index Index
 	round uint64
@@ -30,7 +32,7 @@ type queuedRead struct {
 func (n *Node) read(in Read) {
 	if n.role == Leader {
 		n.requireCommitInTerm(in.Query)
-		n.queueRead(queuedRead{from: n.config.ID, request: in.Request})
+		n.queueRead(queuedRead{from: n.config.ID, request: in.Request, deadline: in.Deadline})
 		return
 	}
 
@@ -43,17 +45,46 @@ func (n *Node) read(in Read) {
 	}
 }
 
-// retryReads resends the pending reads to the leader.
+// retryReads resends the pending reads to the leader, unless their clients have given up. Otherwise, reads would pile
+// up during a partition, and an old keep-alive would renew its lease when the partition heals.
 func (n *Node) retryReads() {
+	n.reads.forwarded = slices.DeleteFunc(n.reads.forwarded, func(r Read) bool {
+		return n.expireRead(n.config.ID, r.Request, r.Deadline)
+	})
+
 	n.reads.retryAt = n.now + n.config.MinElectionTimeout
 	for _, r := range n.reads.forwarded {
 		n.sendReadIndex(r)
 	}
 }
 
+// expireQueuedReads removes a leader's reads whose clients have given up, for the same reasons as retryReads.
+func (n *Node) expireQueuedReads() {
+	waiting := len(n.reads.queue)
+	n.reads.queue = slices.DeleteFunc(n.reads.queue, func(r queuedRead) bool {
+		return n.expireRead(r.from, r.request, r.deadline)
+	})
+	if len(n.reads.queue) < waiting {
+		n.serveReads() // the others may have waited for the round of those reads to end
+	}
+}
+
+// expireRead reports whether a read of member from is past its deadline. If so, it refuses a read of this member.
+func (n *Node) expireRead(from ID, request RequestID, deadline time.Duration) bool {
+	isExpired := deadline != 0 && n.now >= deadline
+	if isExpired && from == n.config.ID {
+		n.refuse(request, TimedOut)
+	}
+	return isExpired
+}
+
 // sendReadIndex asks the leader for the commit index that the linearizable read r must wait for.
 func (n *Node) sendReadIndex(r Read) {
-	n.send(n.leader, &ReadIndex{Term: n.term, Request: r.Request, Query: r.Query})
+	m := &ReadIndex{Term: n.term, Request: r.Request, Query: r.Query}
+	if r.Deadline != 0 {
+		m.Timeout = max(r.Deadline-n.now, time.Nanosecond)
+	}
+	n.send(n.leader, m)
 }
 
 // handleReadIndex handles a follower's request for the commit index that a linearizable read must wait for.
@@ -63,8 +94,12 @@ func (n *Node) handleReadIndex(from ID, m *ReadIndex) {
 		return
 	}
 
+	r := queuedRead{from: from, request: m.Request, query: m.Query}
+	if m.Timeout > 0 {
+		r.deadline = n.now + m.Timeout
+	}
 	n.requireCommitInTerm(m.Query)
-	n.queueRead(queuedRead{from: from, request: m.Request, query: m.Query})
+	n.queueRead(r)
 }
 
 // requireCommitInTerm makes reads wait for a commit in this term if query, a request that only the leader can

@@ -45,7 +45,7 @@ func (r *Replica) checkCorruption(now time.Duration) {
 			id := r.nextID()
 			c.sequence = id.Sequence
 			c.hash = r.hashAt(revision)
-			r.stepRaft(now, raft.Read{Request: id, Query: hashQuery(revision)})
+			r.stepRaft(now, raft.Read{Request: id, Query: hashQuery(revision), Deadline: c.nextAt})
 		}
 	}
 

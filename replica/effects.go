@@ -35,7 +35,8 @@ type Request struct {
 	// Caller is authorized when the request is executed, against the users and roles of that moment.
 	Caller auth.Caller
 	// Timeout is how long the client waits for the reply, 0 if it sets no limit. A request that has
-	// found no leader by then is dropped without a reply.
+	// found no leader by then is dropped without a reply. A read or a keep-alive that no leader has confirmed by
+	// then is not retried, and fails with kv.ErrTimeout. Without a limit, it fails after etcd's request timeout.
 	Timeout time.Duration
 }
 

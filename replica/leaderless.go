@@ -35,7 +35,8 @@ type waitingRequest struct {
 // knowsLeader reports whether there is a leader to which this member can pass requests.
 func (r *Replica) knowsLeader() bool { return r.node.Leader() != 0 }
 
-// requestTimeout is how long a request waits for a leader: as in etcd, 5 s plus two election timeouts.
+// requestTimeout is how long a request waits for a leader, or a read without a Timeout for its confirmation:
+// as in etcd, 5 s plus two election timeouts.
 func (r *Replica) requestTimeout() time.Duration {
 	return 5*time.Second + 2*r.config.Raft.MinElectionTimeout
 }
@@ -61,6 +62,7 @@ func (r *Replica) serveWaiting(now time.Duration) {
 	if r.knowsLeader() {
 		r.leaderless.requests = nil
 		for _, x := range list {
+			x.Timeout = max(x.deadline-now, time.Nanosecond) // the wait counts
 			r.submit(now, x.Request)
 		}
 		return

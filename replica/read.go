@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"cmp"
 	"errors"
 	"slices"
 	"time"
@@ -39,7 +40,8 @@ func (r *Replica) startRead(now time.Duration, in Request) {
 	}
 
 	r.reads = append(r.reads, q)
-	r.stepRaft(now, raft.Read{Request: id, Query: leaderQuery(in)})
+	deadline := now + cmp.Or(in.Timeout, r.requestTimeout())
+	r.stepRaft(now, raft.Read{Request: id, Query: leaderQuery(in), Deadline: deadline})
 }
 
 // handleReadReady hands a confirmed read index to its pending read, forwarded query or corruption check.

@@ -332,6 +332,8 @@ func refusalError(x raft.Refusal) error {
 		return ErrTooManyRequests
 	case raft.ChangePending:
 		return ErrChangePending
+	case raft.TimedOut:
+		return kv.ErrTimeout
 	case raft.BadChange:
 		return kv.ErrMemberNotLearner // the requested configuration is already in force
 	}

@@ -258,7 +258,7 @@ func timeoutError(request kv.Request) error {
 var refusalErrors = [...]error{
 	raft.NoLeader: kv.ErrNoLeader, raft.LeaderChanged: kv.ErrLeaderChanged, raft.Transferring: replica.ErrTransferring,
 	raft.TooMuchUncommitted: replica.ErrTooManyRequests, raft.ChangePending: replica.ErrChangePending,
-	raft.BadChange: kv.ErrMemberNotLearner,
+	raft.BadChange: kv.ErrMemberNotLearner, raft.TimedOut: kv.ErrTimeout,
 }
 
 // responses holds the responses of one step that no request has accounted for yet.

@@ -84,7 +84,7 @@ func (m *monitor) checkLeader() {
 		m.checkReplication(&a.Followers[i], replied, beat)
 	}
 	m.checkCommit(replied)
-	m.checkReads(replied)
+	m.checkReads(replied, review)
 	m.checkTransfer(replied)
 }
 

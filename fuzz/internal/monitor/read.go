@@ -16,13 +16,14 @@ type forwardedReads struct {
 // queuedRead is a read that waits at the leader. It needs a round of heartbeats later than after, and an index of at
 // least commit (thesis §6.4).
 type queuedRead struct {
-	request raft.RequestID
-	after   uint64
-	commit  raft.Index
+	request  raft.RequestID
+	after    uint64
+	commit   raft.Index
+	deadline time.Duration
 }
 
 // checkForwardedReads checks that a follower asks its leader for each read, again after each election timeout, until it
-// has the reply or another leader.
+// has the reply or another leader, or the deadline has passed.
 func (m *monitor) checkForwardedReads() {
 	f, b, a := &m.forwarded, &m.before, &m.after
 	if b.Role == raft.Leader {
@@ -56,16 +57,26 @@ func (m *monitor) checkForwardedReads() {
 	}
 	m.expectAborted(aborted)
 
+	if m.now >= f.retryAt {
+		f.reads = slices.DeleteFunc(f.reads, func(r raft.Read) bool { return m.checkExpiry(r.Request, r.Deadline) })
+		f.retryAt = m.now + m.timeout
+		asked += len(f.reads)
+	}
 	if len(f.reads) > 0 {
-		if m.now >= f.retryAt {
-			f.retryAt = m.now + m.timeout
-			asked += len(f.reads)
-		}
 		m.expectWake(f.retryAt, "repeating a read")
 	}
 	_, n := sent[*raft.ReadIndex](m, b.Leader)
 	expect(m, requests, "sends its leader %d ReadIndex requests instead of %d", n, asked)
 	expect(m, requests, "keeps %d reads waiting instead of %d", a.Reads, len(f.reads))
+}
+
+// checkExpiry reports whether a read is past its deadline, and checks that the step then refuses a client's read.
+func (m *monitor) checkExpiry(request raft.RequestID, deadline time.Duration) bool {
+	isExpired := deadline != 0 && m.now >= deadline
+	refusal := raft.Refusal{Request: request, Reason: raft.TimedOut, Leader: m.after.Leader}
+	m.expectAction(requests, "refuse a read for its deadline",
+		slices.Contains(m.out.Refused, refusal), isExpired && request.Member == m.ID())
+	return isExpired
 }
 
 // expectAborted requires that the step refuses n reads because the leader has changed.
@@ -82,7 +93,11 @@ func (m *monitor) expectAborted(n int) {
 // arrivingRead returns the read that the input brings to a leader, if any.
 func (m *monitor) arrivingRead() (raft.Read, bool) {
 	if x, ok := m.message.(*raft.ReadIndex); ok && x.Term == m.before.Term {
-		return raft.Read{Request: x.Request, Query: x.Query}, true
+		in := raft.Read{Request: x.Request, Query: x.Query}
+		if x.Timeout > 0 {
+			in.Deadline = m.now + x.Timeout
+		}
+		return in, true
 	}
 	in, ok := m.in.(raft.Read)
 	return in, ok
@@ -111,8 +126,8 @@ func (m *monitor) checkAbortedReads() {
 }
 
 // checkReads checks that a leader completes each read as soon as a quorum or its lease confirms it, and no sooner.
-// replied is the follower whose reply is the input of this step, or nil.
-func (m *monitor) checkReads(replied *follower) {
+// replied is the follower whose reply is the input of this step, or nil. In a review, expired reads must end.
+func (m *monitor) checkReads(replied *follower, review bool) {
 	l, b, a := &m.lead, &m.before, &m.after
 	if b.Role != raft.Leader {
 		return
@@ -133,7 +148,7 @@ func (m *monitor) checkReads(replied *follower) {
 	}
 	leased := arrives && isCurrent && m.holdsLease()
 	if arrives {
-		r := queuedRead{in.Request, l.previousRound, b.Commit}
+		r := queuedRead{in.Request, l.previousRound, b.Commit, in.Deadline}
 		if leased { // it overtakes the reads that wait for a quorum
 			l.reads = slices.Insert(l.reads, 0, r)
 		} else {
@@ -149,6 +164,9 @@ func (m *monitor) checkReads(replied *follower) {
 		if x, ok := s.Message.(*raft.ReadIndexReply); ok {
 			m.completeRead(x.Request, x.Index, leased)
 		}
+	}
+	if review {
+		l.reads = slices.DeleteFunc(l.reads, func(r queuedRead) bool { return m.checkExpiry(r.request, r.deadline) })
 	}
 	expect(m, requests, "keeps %d reads waiting instead of %d", a.Reads, len(l.reads))
 
