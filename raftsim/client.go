@@ -404,6 +404,9 @@ func (w *World) endAttempt(opIndex int, op record.Op, endEvent trace.Event) {
 	c.timer.deadline = never
 	c.arrived = false
 	w.chooseEndpoint(c, op)
+	if op.Outcome == linearize.Unknown || (op.Err != nil && isTransient(op.Err)) {
+		w.repeatProbe(op.Member)
+	}
 	if w.mayRetry(op) {
 		w.retryLater(opIndex, op)
 		return

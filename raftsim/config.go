@@ -179,6 +179,9 @@ type Snapshots struct {
 	Chunk int
 }
 
+// defaultBatch is the default of Config.Batch.
+const defaultBatch = 64
+
 // DefaultConfig returns the configuration of a cluster with the given number of members, without clients or faults. The
 // members use etcd's Raft options, the election timeout of the Raft paper (150 to 300 ms, §9.3), and a heartbeat
 // interval of 50 ms. Messages take 1 to 5 ms and arrive in order, and an fsync takes 0.5 to 2 ms.
@@ -187,7 +190,7 @@ func DefaultConfig(members int) Config {
 		Members: members,
 		Options: raft.EtcdOptions(),
 		Rules:   StandardRules(),
-		Batch:   64,
+		Batch:   defaultBatch,
 		Timing: Timing{
 			Election:  unit.Range{Min: 150 * unit.Millisecond, Max: 300 * unit.Millisecond},
 			Heartbeat: 50 * unit.Millisecond,

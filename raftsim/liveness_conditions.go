@@ -68,7 +68,9 @@ func (w *World) deadlineExemption() string {
 		needed = max(needed, unit.Time(timeouts)*timing.Election.Max)
 	}
 
-	if s.within >= needed {
+	// The time before a relapse or the end of an overload was not available for this recovery.
+	needed += s.action.Within - (w.now - max(s.start, s.relapsedAt))
+	if s.action.Within >= needed {
 		return ""
 	}
 	return fmt.Sprintf("a correct cluster may need more time; use at least settle %v",

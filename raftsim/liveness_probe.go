@@ -19,6 +19,18 @@ type probe struct {
 	retryAt unit.Time
 	// refusal is the member's latest error, if any.
 	refusal error
+	// lateAt is when a repeated probe begins to count as missing. It is 0 for the first one.
+	lateAt unit.Time
+}
+
+func (p *probe) isComplete() bool { return p.hasWritten && p.hasRead }
+
+// repeatProbe probes member id again, because a client's request has failed there. That alone proves nothing, because
+// the client's timeout may be too short.
+func (w *World) repeatProbe(id raft.ID) {
+	if p := &w.host(id).probe; w.settle.isRunning && p.isComplete() {
+		*p = probe{retryAt: p.retryAt, lateAt: w.now + catchUpTimeouts*w.config.Timing.Election.Max}
+	}
 }
 
 // probeTicket marks the request IDs (tickets) of probes. Their other bits hold the probe's number, and a 1 for a
@@ -55,7 +67,13 @@ func (w *World) sendProbes() unit.Time {
 // probeIfDue sends member h the write and the read that it has not completed, unless they are still in flight.
 func (w *World) probeIfDue(h *host) {
 	p := &h.probe
-	if w.now < p.retryAt || !h.isResponsive() {
+	if w.now < p.retryAt || p.isComplete() {
+		return
+	}
+	if h.stalled { // under load, the next fsync begins as soon as this one ends, so no poll would find h responsive
+		h.postponeIfSuspended(scheduledEvent{kind: doProbe, member: h.id})
+	}
+	if !h.isResponsive() {
 		return
 	}
 
@@ -100,17 +118,17 @@ func (w *World) handleProbeReply(h *host, r replica.Reply) {
 	}
 }
 
-// describeProbe says which kind of request h has not completed, or returns "" if it has completed both.
-func (h *host) describeProbe() string {
-	p, kind := &h.probe, "write"
+// describeProbe says which kind of request member id has not completed in time, or returns "".
+func (w *World) describeProbe(id raft.ID) string {
+	p, kind := &w.host(id).probe, "write"
 	switch {
-	case p.hasWritten && p.hasRead:
+	case p.isComplete() || w.now < p.lateAt:
 		return ""
 	case p.hasWritten:
 		kind = "read"
 	}
 
-	text := fmt.Sprintf("no %s at %s has completed", kind, raft.Name(h.id))
+	text := fmt.Sprintf("no %s at %s has completed", kind, raft.Name(id))
 	if p.refusal != nil {
 		text += fmt.Sprintf(" (%v)", p.refusal)
 	}

@@ -89,10 +89,10 @@ func (w *World) observeProgress() (waiting []string) {
 		}
 	}
 
-	waiting = append(waiting, w.describePendingChange(), w.host(t.leader).describeProbe())
+	waiting = append(waiting, w.describePendingChange(), w.describeProbe(t.leader))
 	for _, id := range t.connected {
 		if id != t.leader && t.isReplicated() {
-			waiting = append(waiting, w.host(id).describeProbe())
+			waiting = append(waiting, w.describeProbe(id))
 		}
 	}
 	return slices.DeleteFunc(waiting, func(text string) bool { return text == "" })
@@ -236,7 +236,8 @@ func (w *World) timeToTransfer(leader, id raft.ID) unit.Time {
 	limits := w.raftLimits()
 	batches := min(entries, entries/c.Batch+logBytes/min(limits.MaxInflightBytes, limits.MaxMessageBytes))
 	if w.network.Settings(leader, id).Reorder > 0 {
-		logBytes *= 1 + batches // each batch may be overtaken, and the leader then repeats all that follow it
+		// Each batch may be overtaken, and the leader then repeats all that follow it. The limit prevents an overflow.
+		logBytes = int(min(int64(logBytes)*int64(1+batches), 1<<29))
 	}
 	messages := batches + snapshotBytes/c.Snapshots.Chunk
 	header := raft.WireSize(&raft.AppendEntries{})
@@ -270,22 +271,6 @@ func (w *World) describePendingChange() string {
 		return "the configuration is still changing"
 	}
 	return ""
-}
-
-// isStableAndIdle reports whether the leader has outlasted two election timeouts, so that every member has had a chance
-// to depose it, and whether the connected members and their clients have finished all work.
-func (w *World) isStableAndIdle() bool {
-	t := &w.settle.tenure
-	if w.now < t.start+2*w.config.Timing.Election.Max || t.reached < t.target || len(w.responses.pending) > 0 {
-		return false
-	}
-
-	for i := range w.clients {
-		if c := &w.clients[i]; c.op >= 0 && slices.Contains(t.connected, w.record.Op(c.op).Member) {
-			return false
-		}
-	}
-	return true
 }
 
 // describeDifferences describes how connected members differ from the leader, although they have applied the same log.

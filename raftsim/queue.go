@@ -277,6 +277,7 @@ const (
 	doFlap
 	doOperatorStep
 	doSettleCheck
+	doProbe
 	doConnect
 	doRequest
 	doWatchCreate

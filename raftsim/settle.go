@@ -13,17 +13,19 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// The property Liveness, which docs/reference/faults.md defines, has three parts:
+// The property Liveness, which docs/reference/faults.md defines, has four parts:
 //
 //   - liveness_progress.go observes what the cluster has achieved under its current leader, including the requests of
 //     liveness_probe.go;
 //   - liveness_conditions.go decides from the faults and the settings whether Raft guarantees any progress;
-//   - this file polls both after an action.Settle, and gives the verdict.
+//   - liveness_load.go decides whether the workloads may be too much for a correct cluster;
+//   - this file polls them after an action.Settle, and gives the verdict.
 //
 // None of them reads a leader's view of its followers, or any timer, so they apply to other Raft implementations too.
 
 // settleCheck is the state of the check that action.Settle starts. Each later fault or repair starts it again.
 type settleCheck struct {
+	action    action.Settle
 	isRunning bool
 	// number counts the starts, to recognize the polls of an earlier one.
 	number uint64
@@ -42,7 +44,15 @@ type settleCheck struct {
 	exemption string
 	// unmet describes the requirements that have made the check fail.
 	unmet []string
-	// result is the event that has ended the check without a violation, or nil.
+	// hasLoad is set while workloads run. overload says why they may be too much for a correct cluster, or is "".
+	hasLoad  bool
+	overload string
+	// isSettled is set while all requirements are met. If they were met before, but not any more at relapsedAt, relapse
+	// says what happened then.
+	isSettled  bool
+	relapse    string
+	relapsedAt unit.Time
+	// result is the verdict so far, or nil. While the check runs, it can only be trace.Settled.
 	result *trace.Event
 }
 
@@ -63,7 +73,7 @@ const (
 // execSettle ends all injected faults, and starts checking that the cluster recovers within a.Within.
 func (w *World) execSettle(a action.Settle) (skipReason trace.Cause) {
 	w.traceAction(a)
-	w.draining = true
+	w.settle.action = a
 	w.endFaults()
 	w.startSettleCheck(a.Within, false)
 	return trace.NoCause
@@ -73,7 +83,7 @@ func (w *World) execSettle(a action.Settle) (skipReason trace.Cause) {
 // connected, unless it is listed here.
 func (w *World) restartSettleCheck(a action.Action) {
 	s := &w.settle
-	if !w.draining || w.now > s.start+s.within {
+	if s.number == 0 || w.now > s.start+s.within {
 		return
 	}
 
@@ -83,17 +93,20 @@ func (w *World) restartSettleCheck(a action.Action) {
 	case action.Settle: // it has started its own check
 	case action.EndFaults:
 		if s.wasDisturbed { // otherwise there was no fault to end
-			w.startSettleCheck(s.within, false)
+			w.startSettleCheck(s.action.Within, false)
 		}
 	default:
-		w.startSettleCheck(s.within, true)
+		w.startSettleCheck(s.action.Within, true)
 	}
 }
 
 // startSettleCheck gives the cluster that much time from now to settle.
 func (w *World) startSettleCheck(within unit.Time, wasDisturbed bool) {
 	s := &w.settle
-	*s = settleCheck{isRunning: true, number: s.number + 1, start: w.now, within: within, wasDisturbed: wasDisturbed}
+	*s = settleCheck{
+		action: s.action, isRunning: true, number: s.number + 1, start: w.now, within: within,
+		wasDisturbed: wasDisturbed, hasLoad: w.hasLoad(),
+	}
 	ids := w.MemberIDs()
 	for _, from := range ids {
 		for _, to := range ids {
@@ -119,6 +132,9 @@ func (w *World) pollSettle(number uint64) {
 		w.replaceIfDead(&w.hosts[i])
 	}
 
+	if w.observeLoad() {
+		return // the check has started again
+	}
 	w.observeTenure()
 	if s.isInSecondHalf(w.now) && s.exemption == "" {
 		s.exemption = w.livenessExemption()
@@ -130,32 +146,72 @@ func (w *World) pollSettle(number uint64) {
 	w.queue.add(min(w.sendProbes(), s.start+s.within), scheduledEvent{kind: doSettleCheck, number: number})
 }
 
-// concludeSettle reports the result of the check, given what it is waiting for, or returns false if it has to continue.
+// concludeSettle updates the result of the check, given what it is waiting for, and reports whether it has ended.
 func (w *World) concludeSettle(waiting []string) bool {
 	s, t := &w.settle, &w.settle.tenure
-	elapsed := w.now - s.start
-	isOver := elapsed >= s.within
-	isStalled := (t.written == 0 || !t.hasQuorum) && elapsed >= stallTimeouts*w.config.Timing.Election.Max
+	isOver := w.now >= s.start+s.within
+	// After two election timeouts, every member has had a chance to depose the leader.
+	isStable := w.now >= t.start+2*w.config.Timing.Election.Max
+	mayEnd := isOver || (isStable && s.relapse == "" && w.isDrained())
 
-	if len(waiting) == 0 && (isOver || w.isStableAndIdle()) {
+	// Comparing the members' states is costly, so that happens only when it decides something.
+	if len(waiting) == 0 && (mayEnd || (isStable && !s.isSettled)) {
 		if waiting = w.describeDifferences(); len(waiting) == 0 {
-			w.traceSettled()
-			return true
+			w.recordSettled(isOver)
+			return mayEnd
 		}
-		if isOver && w.excuse == "" { // only a corrupted store needs further progress, to raise the alarm
+		if isOver && w.excuse == "" && s.overload == "" { // a corrupted store needs further progress, for the alarm
 			w.failSettle(waiting, "")
 			return true
 		}
 	}
+	if len(waiting) == 0 {
+		return false
+	}
+
+	if s.isSettled {
+		w.recordRelapse(waiting[0])
+	}
+	return w.giveUpSettle(waiting, isOver)
+}
+
+// recordSettled notes that all requirements are met. The first time, that is the result, until a relapse withdraws it.
+// After a relapse, the cluster must last through the second half of the check, so that recurring trouble does not pass.
+func (w *World) recordSettled(isOver bool) {
+	s := &w.settle
+	s.isSettled = true
+	switch {
+	case s.result != nil, s.relapse != "" && !isOver:
+	case s.relapse != "" && s.isInSecondHalf(s.relapsedAt):
+		w.failSettle(nil, cmp.Or(s.exemption, s.overload, "a late message can do that once; use a longer settle"))
+	default:
+		w.traceSettled()
+	}
+}
+
+// recordRelapse withdraws the result of a cluster that had settled, because of the unmet requirement.
+func (w *World) recordRelapse(unmet string) {
+	s := &w.settle
+	if s.tenure.start == w.now {
+		unmet = "its leader, term or configuration changed"
+	}
+	s.isSettled, s.result, s.relapsedAt = false, nil, w.now
+	s.relapse = fmt.Sprintf("it had settled, but at %v %s", wholeMillis(w.now), unmet)
+}
+
+// giveUpSettle ends the check of a cluster that has not settled, and returns true, if waiting longer is of no use.
+func (w *World) giveUpSettle(waiting []string, isOver bool) bool {
+	s, t := &w.settle, &w.settle.tenure
+	elapsed := w.now - s.start
+	isStalled := (t.written == 0 || !t.hasQuorum) && elapsed >= stallTimeouts*w.config.Timing.Election.Max
+	isOverdue := (s.deposed > maxDeposed || w.isCatchUpOverdue()) && s.overload == ""
 
 	switch {
-	case len(waiting) == 0:
-		return false
 	case (isOver || elapsed >= quorumTimeout) && !t.hasQuorum && w.hasLostQuorum():
-		w.endSettle(trace.Event{Kind: trace.QuorumLost})
+		w.setSettleResult(trace.Event{Kind: trace.QuorumLost})
 	case isOver:
-		w.failSettle(waiting, cmp.Or(s.exemption, w.deadlineExemption()))
-	case s.deposed > maxDeposed || w.isCatchUpOverdue() || (isStalled && w.livenessExemption() != ""):
+		w.failSettle(waiting, cmp.Or(s.exemption, s.overload, w.deadlineExemption()))
+	case isOverdue || ((isStalled || s.relapse != "") && w.livenessExemption() != ""):
 		w.failSettle(waiting, cmp.Or(s.exemption, w.livenessExemption()))
 	default:
 		return false
@@ -166,21 +222,21 @@ func (w *World) concludeSettle(waiting []string) bool {
 // HasFinishedSettling reports whether the recovery check that [action.Settle] starts has ended, with any result, and no
 // scheduled action remains. A caller that runs the simulation to find violations can stop at that point.
 func (w *World) HasFinishedSettling() bool {
-	return w.draining && !w.settle.isRunning && w.actionsDone == len(w.config.Schedule)
+	return w.settle.number > 0 && !w.settle.isRunning && w.actionsDone == len(w.config.Schedule)
 }
 
-// SettleResult returns the result of the latest recovery check that [action.Settle] started, as the event that ended
-// the check: [trace.Settled], [trace.QuorumLost] or [trace.LivenessUnchecked]. The event is nil if the check is still
-// running or found a violation. hasStarted is false if no check has started.
+// SettleResult returns the result of the latest recovery check that [action.Settle] started, as an event:
+// [trace.Settled], [trace.QuorumLost] or [trace.LivenessUnchecked]. The event is nil if the check has no result yet, or
+// found a violation. hasStarted is false if no check has started.
 //
-// Use SettleResult instead of searching the trace. A new fault restarts the check, so an earlier event may be out of
-// date.
+// Use SettleResult instead of searching the trace. A new fault restarts the check, and a settled cluster may lose its
+// leader again, so an earlier event may be out of date.
 func (in Inspector) SettleResult() (e *trace.Event, hasStarted bool) {
 	return in.world.settle.result, in.world.settle.number > 0
 }
 
-// endSettle emits e as the result of the check.
-func (w *World) endSettle(e trace.Event) {
+// setSettleResult emits e as the result of the check.
+func (w *World) setSettleResult(e trace.Event) {
 	e.Time = w.now
 	w.settle.result = &e
 	w.emit(e)
@@ -194,7 +250,7 @@ func (w *World) traceSettled() {
 	if others := without(t.config.Members(), t.connected); len(others) > 0 {
 		e.Err = errors.New("without " + raft.Names(others))
 	}
-	w.endSettle(e)
+	w.setSettleResult(e)
 }
 
 // describeStoreProblems describes what is wrong with the stores of a settled cluster. That does not violate Liveness,
@@ -226,7 +282,10 @@ func (w *World) describeStoreProblems() (list []string) {
 // failSettle reports that the cluster has not settled. That violates Liveness, unless there is an exemption.
 func (w *World) failSettle(waiting []string, exemption string) {
 	if exemption != "" {
-		w.endSettle(trace.Event{Kind: trace.LivenessUnchecked, Err: errors.New(exemption)})
+		if w.settle.relapse != "" {
+			exemption = w.settle.relapse + "; " + exemption
+		}
+		w.setSettleResult(trace.Event{Kind: trace.LivenessUnchecked, Err: errors.New(exemption)})
 		return
 	}
 
@@ -237,7 +296,7 @@ func (w *World) failSettle(waiting []string, exemption string) {
 			state = raft.Names(majority) + " are a connected majority"
 		}
 	}
-	w.settle.unmet = waiting
+	w.settle.unmet, w.settle.result = waiting, nil
 	w.violate("Liveness", w.committedMembers(), "%s, but %s", state, waiting[0])
 }
 

@@ -67,7 +67,7 @@ type World struct {
 	responses     responseCheck
 	settle        settleCheck
 	probesSent    uint64
-	// draining stops workloads from sending new requests, so that the cluster can quiesce after all faults end.
+	// draining stops workloads from sending new requests; see action.Settle.DrainAfter.
 	draining bool
 	// lastStepped is the member whose replica ran last. A panic in the user's state machine is attributed to it.
 	lastStepped raft.ID
@@ -252,6 +252,8 @@ func (w *World) handleEvent(x scheduledEvent) {
 		w.stepOperator()
 	case doSettleCheck:
 		w.pollSettle(x.number)
+	case doProbe:
+		w.probeIfDue(w.host(x.member))
 	case doConnect:
 		w.connectRemovedMember(x)
 	case doRequest:

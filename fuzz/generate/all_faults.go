@@ -72,8 +72,8 @@ func StressConfig(rng Source) raftsim.Config {
 		Every: 1 + rng("snapshots", 60), Keep: rng("keep", 20), Chunk: 64 + rng("chunk", 4000),
 	}
 
-	settle := action.Scheduled{At: FaultPeriod, Action: action.Settle{Within: SettleTimeout}}
-	c.Schedule = append(Everything.AllFaults(&c, FaultPeriod, 400, rng), settle)
+	c.Schedule = Everything.AllFaults(&c, FaultPeriod, 400, rng)
+	addAction(&c, FaultPeriod, action.Settle{Within: SettleTimeout, DrainAfter: unit.Second / 2})
 	return c
 }
 

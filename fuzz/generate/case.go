@@ -50,8 +50,20 @@ func Case(p *Profile, rng Source) fuzz.Case {
 // settledCase returns a case of c in which all faults stop at faultsEnd, and the cluster must then recover.
 func settledCase(c raftsim.Config, faultsEnd unit.Time) fuzz.Case {
 	c.Schedule = action.Sorted(c.Schedule)
-	addAction(&c, faultsEnd, action.Settle{Within: settleLimit})
+	addAction(&c, faultsEnd, action.Settle{Within: settleLimit, DrainAfter: randomLoadTime(c.Seed)})
 	return fuzz.Case{Config: c, Length: faultsEnd + settleLimit}
+}
+
+// randomLoadTime returns how long the workloads continue after the faults, or 0 for the whole settleLimit. Each time
+// is four times as long as the previous one and a quarter as likely, so that a campaign spends equally much on each.
+func randomLoadTime(seed uint64) unit.Time {
+	rng := mix.NewSource(^seed) // randomizeRaftLimits uses the seed itself
+	for length := 125 * ms; length < settleLimit; length *= 4 {
+		if rng("longer load", 4) < 3 {
+			return length
+		}
+	}
+	return 0
 }
 
 // addAction appends a to the schedule of c.

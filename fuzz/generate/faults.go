@@ -72,11 +72,11 @@ func Faults(c *raftsim.Config, faultsEnd unit.Time, rng Source) []action.Schedul
 	s, x := Everything.randomSubset(rng), *c
 	x.Schedule = randomSchedule(rng, &s, c, faultsEnd, randomPace(rng))
 	if within := 30 * c.Timing.Election.Max; within <= settleLimit && rng.OneInThree("lasting faults") {
-		addAction(&x, faultsEnd, action.Settle{Within: within})
+		addAction(&x, faultsEnd, action.Settle{Within: within, DrainAfter: within / 10})
 		AddLastingFaults(Everything, rng, &x)
 		faultsEnd += within + ms
 	}
-	addAction(&x, faultsEnd, action.Settle{Within: settleLimit})
+	addAction(&x, faultsEnd, action.Settle{Within: settleLimit, DrainAfter: unit.Second})
 	return x.Schedule
 }
 

@@ -54,8 +54,8 @@ func (s *Shrinker) simplifications(a action.Action) (list []action.Action) {
 		for _, within := range []unit.Time{5, 10, 20} {
 			// Too short a recovery deadline would make even a correct cluster fail. So shorten it only if RequireBug
 			// is set, which verifies that each candidate passes without the injected bug.
-			if s.RequireBug && within*unit.Second < a.Within {
-				list = append(list, action.Settle{Within: within * unit.Second})
+			if s.RequireBug && a.DrainAfter < within*unit.Second && within*unit.Second < a.Within {
+				list = append(list, action.Settle{Within: within * unit.Second, DrainAfter: a.DrainAfter})
 			}
 		}
 		return list

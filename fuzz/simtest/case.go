@@ -44,7 +44,7 @@ func (r *runner) newCase(seed uint64) fuzz.Case {
 	}
 	if within == 0 {
 		last, within = last+settleAfter, settleWithin
-		end := action.Scheduled{At: last, Action: action.Settle{Within: within}}
+		end := action.Scheduled{At: last, Action: action.Settle{Within: within, DrainAfter: unit.Second}}
 		config.Schedule = append(slices.Clip(config.Schedule), end)
 	}
 

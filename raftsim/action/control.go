@@ -153,17 +153,32 @@ func (a Each) Expand() (list []Action) {
 
 // Settle ends all faults and requires the cluster to recover. It heals partitions, makes links and disks fast and
 // reliable, corrects clock rates, restarts or resumes members, replaces those that can never start again, resumes
-// paused clients and cancels triggers. Workloads send no new requests. Faults that follow remain in effect.
+// paused clients and cancels triggers. Workloads keep running. Faults that follow remain in effect.
 //
-// Liveness is violated if, Within after the last fault, a connected majority has no stable leader, completes no read or
-// write, or has not caught up. docs/reference/faults.md states the conditions.
-type Settle struct{ Within unit.Time }
+// Liveness is violated if a connected majority has no stable leader, completes no read or write, or does not keep up.
+// docs/reference/faults.md states the conditions.
+type Settle struct {
+	// Within is how long the cluster may take to recover, and how long the check observes it. It counts from the last
+	// fault.
+	Within unit.Time
+	// DrainAfter, unless 0, stops the workloads for good after that much of the time. The check then ends as soon as
+	// the cluster has settled and all requests have ended.
+	DrainAfter unit.Time
+}
 
-func (a Settle) String() string { return "settle " + a.Within.String() }
+func (a Settle) String() string {
+	if a.DrainAfter == 0 {
+		return "settle " + a.Within.String()
+	}
+	return fmt.Sprintf("settle %v drain-after %v", a.Within, a.DrainAfter)
+}
 
 func (a Settle) validate(Scope) error {
 	if a.Within <= 0 || a.Within > unit.MaxDuration {
 		return fmt.Errorf("settle: %d ns is not between 1 ns and 1 h", a.Within)
+	}
+	if a.DrainAfter < 0 || a.DrainAfter >= a.Within {
+		return fmt.Errorf("settle: drain-after %v is not within the time limit of %v", a.DrainAfter, a.Within)
 	}
 	return nil
 }

@@ -106,10 +106,14 @@ func parseClock(r *parser) (action.Action, error) {
 	return action.ClockJump{Member: member, By: by}, err
 }
 
-// parseSettle reads the rest of the action `settle TIME`, which requires the cluster to recover within TIME.
-func parseSettle(r *parser) (action.Action, error) {
-	within, err := parseWord(r, "a time limit such as 5s", unit.ParsePositiveTime)
-	return action.Settle{Within: within}, err
+// parseSettle reads the rest of the action `settle TIME [drain-after TIME]`.
+func parseSettle(r *parser) (_ action.Action, err error) {
+	var a action.Settle
+	a.Within, err = parseWord(r, "a time limit such as 5s", unit.ParsePositiveTime)
+	if err == nil && r.Accept("drain-after") {
+		a.DrainAfter, err = parseWord(r, "a time such as 1s", unit.ParsePositiveTime)
+	}
+	return a, err
 }
 
 // membershipChanges lists the keywords of the `members` action. Those that begin with "add" name new members.

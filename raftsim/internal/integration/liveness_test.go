@@ -67,6 +67,24 @@ func restartsTransfers(n *raft.Node, now time.Duration, in raft.Input) *raft.Out
 	return n.Step(now, in)
 }
 
+// after returns a brokenStep that is correct until a time.
+func after(start time.Duration, step brokenStep) brokenStep {
+	return func(n *raft.Node, now time.Duration, in raft.Input) *raft.Output {
+		if now < start {
+			return n.Step(now, in)
+		}
+		return step(n, now, in)
+	}
+}
+
+// abdicatesUnderLoad is a brokenStep with which a leader hands over after every hundredth entry.
+func abdicatesUnderLoad(n *raft.Node, now time.Duration, in raft.Input) *raft.Output {
+	if _, isReply := in.(raft.Receive); isReply && n.Role() == raft.Leader && n.Last().Index%100 == 0 {
+		n.Step(now, raft.Transfer{})
+	}
+	return n.Step(now, in)
+}
+
 // settleResult runs a scenario whose lines are separated by semicolons, and returns the result of its settle.
 func settleResult(t *testing.T, lines string, step brokenStep) string {
 	t.Helper()
@@ -203,6 +221,40 @@ func TestLivenessRejectsBrokenClusters(t *testing.T) {
 		got := settleResult(t, test.lines, test.step)
 		if !strings.HasPrefix(got, "Liveness is violated") || !strings.Contains(got, test.want) {
 			t.Errorf("%s\ngot %s\nwant a violation with %q", test.lines, got, test.want)
+		}
+	}
+}
+
+func TestLivenessKeepsCheckingUnderLoad(t *testing.T) {
+	const (
+		settle   = "at 1s settle 20s; "
+		load     = "client A B register r think 5ms endpoint S2; "
+		overload = "network bandwidth 64KiB; client A B register r writes 100% value-size 4KiB timeout 50ms endpoint S2; "
+		drain    = "at 1s settle 60s drain-after 3s; "
+		late     = 5 * time.Second
+	)
+	for _, test := range []struct {
+		lines string
+		step  brokenStep
+		want  string
+	}{
+		{settle + load, nil, "has settled: S1 leads"},
+		{settle + "client A register r timeout 1ms", nil, "has settled: S1 leads"},
+		{settle + load + "timing election 1s..2s heartbeat 100ms; disk sync 150ms", nil, "has settled: S1 leads"},
+		{settle + overload, nil, "the workloads may overload it"},
+		{drain + overload, nil, "has settled"},
+
+		{settle + "rules etcd no-pre-vote; at 1s flap 1s S3 | S1 S2", nil, "it had settled, but at 2."},
+		{settle + "rules etcd no-pre-vote; at 1s flap 7s S3 | S1 S2", nil, "it had settled, but at 8."},
+		{settle, after(late, abdicates), "have ended, but 6 working leaders were deposed"},
+		{settle, after(20*time.Second, abdicates), "it had settled, but at 20."},
+		{settle + load, abdicatesUnderLoad, "have ended, but 6 working leaders were deposed"},
+		{settle + load, after(late, ignores[*raft.ForwardProposal]), "have ended, but no write at S2"},
+		{settle + load + "network bandwidth 1MiB", after(late, ignores[*raft.ReadIndex]), "have ended, but no read at S2"},
+		{drain + overload, ignores[*raft.ReadIndex], "have ended, but no read at S2"},
+	} {
+		if got := settleResult(t, test.lines, test.step); !strings.Contains(got, test.want) {
+			t.Errorf("%s\ngot %q, want %q", test.lines, got, test.want)
 		}
 	}
 }
