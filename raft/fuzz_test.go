@@ -248,7 +248,7 @@ func (b *fuzzBytes) input() raft.Input {
 }
 
 func (b *fuzzBytes) message() raft.Message {
-	switch kind, term := b.next()%12, b.term(); kind {
+	switch kind, term := b.next()%14, b.term(); kind {
 	case 0:
 		return &raft.RequestVote{Term: term, Last: b.position(), Transfer: b.flag()}
 	case 1:
@@ -276,7 +276,11 @@ func (b *fuzzBytes) message() raft.Message {
 	case 9:
 		return &raft.ForwardProposal{Term: term, Leader: b.id(), Request: b.request(), Data: "y", Number: uint64(b.id())}
 	case 10:
-		return &raft.ReadIndex{Term: term, Request: b.request()}
+		return &raft.ReadIndex{Term: term, Request: b.request(), Timeout: time.Duration(b.number())}
+	case 11:
+		return &raft.Ping{Term: term, Round: b.number(), Sent: time.Duration(b.number())}
+	case 12:
+		return &raft.PingReply{Term: term, ReplyHeader: b.replyHeader()}
 	default:
 		return &raft.ReadIndexReply{Term: term, Request: b.request(), Index: b.index()}
 	}

@@ -1,6 +1,7 @@
 package experiment
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -94,4 +95,20 @@ func TestPercentilesAreTrue(t *testing.T) {
 			t.Fatalf("%+v, but in reverse order %+v", s, reversed)
 		}
 	})
+}
+
+// With three writers, a request waits for the fsync in progress and for its own. Neither the way in which a member is
+// blocked, which changes at a heartbeat interval, nor a follower's disk may make a difference.
+func TestSlowDiskAtLeader(t *testing.T) {
+	const cluster = "castaway 1\ntiming election 1s..2s heartbeat 100ms\nnetwork latency 300us\ndisk write 1us sync 1ms\n" +
+		"client A B C register r writes 100%% think 20ms timeout 5s endpoint S1\nat 0s timeout S1\n" +
+		"at 1s mark m\nat 1s disk %s slow %d\nrun 4s"
+	for _, fsync := range []int64{50, 99, 101, 300} {
+		latency := func(member string) int64 {
+			return Execute(mustParse(t, fmt.Sprintf(cluster, member, fsync)), 1).Values[Latency].N / million
+		}
+		if leader, follower := latency("S1"), latency("S3"); leader < 3*fsync/2 || leader > 2*fsync || follower > 5 {
+			t.Errorf("with an fsync of %d ms at the leader, a write takes %d ms; at a follower, %d ms", fsync, leader, follower)
+		}
+	}
 }

@@ -28,6 +28,10 @@ const dataLoss = "raftsim/internal/safety/data_loss.go"
 // undos has an entry for each scenario in this folder.
 var undos = map[string]undo{
 	// Raft.
+	"abandoned-keep-alive": failsWith("expect absent k",
+		replace("raft/read.go", "return n.expireRead(n.config.ID, r.Request, r.Deadline)", "if INJECTED { return false }; OLD")),
+	"abandoned-keep-alive-at-leader": failsWith("expect absent k",
+		replace("raft/leader.go", "n.expireQueuedReads()", skip)),
 	"forgetful-follower": failsWith("Liveness: .* S2 has stored",
 		replace("raft/progress.go", "header.Incarnation > p.incarnation", never)),
 	"leader-finishes-snapshot": failsWith("BytesCounted",
@@ -93,6 +97,8 @@ var undos = map[string]undo{
 			"if INJECTED { h.clock.SetRate(w.now, 0) } else { OLD }")),
 	"disconnect-between-attempts": failsWith("panic: .* out of range.*sendRequest",
 		replace("raftsim/exec_client.go", "!c.backingOff", "(OLD || INJECTED)")),
+	"forwarded-writes-delay-replies": failsWith("expect elections",
+		replace("raftsim/internal/network/stream.go", "if IsData(m)", "OLD || INJECTED")),
 	"repaired-disk": failsWith("expect value b",
 		replace("raftsim/disk/sync.go", "f.setExpected(w.index, overwrite(w.contents[:n], expected), contents)",
 			"if INJECTED { f.setExpected(w.index, overwrite(expected, w.contents[:n]), contents) } else { OLD }")),

@@ -1,6 +1,7 @@
 package scenario
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -118,6 +119,34 @@ func (s *Scenario) addClients(names []string, client raftsim.Client) error {
 	for _, name := range names {
 		client.Name = name
 		s.addClient(client)
+	}
+	return nil
+}
+
+// checkValueSizes returns an error if large values are likely to exhaust the memory. A run keeps each value about ten
+// times: in the history, and in the members' logs, stores and snapshots.
+func (s *Scenario) checkValueSizes() error {
+	const (
+		maxTotal = 256 << 20
+		// smallValue is about what the simulator keeps for any request.
+		smallValue = 4 << 10
+	)
+
+	var total int64
+	for _, c := range s.config.Clients {
+		w, ok := c.Workload.(*workload.Register)
+		if !ok || w.ValueSize <= smallValue {
+			continue
+		}
+
+		interval := (c.Think.Min+c.Think.Max)/2 + s.config.Network.Latency.Min + s.config.Network.Latency.Max
+		requests := min(int64(s.length/interval), int64(cmp.Or(w.Requests, maxNumber)))
+		total += requests * int64(w.Writes) / int64(unit.Always) * int64(w.ValueSize)
+		if total > maxTotal {
+			return fmt.Errorf("run: the clients could write more than %s, which is too much to keep in memory: "+
+				"shorten the run, or give them a smaller value-size, a longer think time or a limit on requests",
+				unit.FormatSize(maxTotal))
+		}
 	}
 	return nil
 }

@@ -298,6 +298,10 @@ func (s *Scenario) build() error {
 	if err := s.config.Validate(); err != nil {
 		return s.locateConfigError(err)
 	}
+	if err := s.checkValueSizes(); err != nil {
+		isRun := func(l line) bool { return l.kind != nil && l.kind.keyword == "run" }
+		return s.errorInLine(slices.IndexFunc(s.lines, isRun), 0, err)
+	}
 	return nil
 }
 

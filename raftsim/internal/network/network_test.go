@@ -139,3 +139,56 @@ func TestQueueIsBounded(t *testing.T) {
 		t.Errorf("once there is room again: %+v", r)
 	}
 }
+
+// The link transmits one header per second. The chunk has the size of five.
+func TestControlOvertakesData(t *testing.T) {
+	header := raft.WireSize(&raft.Ping{})
+	n := newNetwork(2)
+	n.SetLink(LinkSet{A: Everyone, B: Everyone}, &action.Link{Bandwidth: int64(header)})
+
+	for _, test := range []struct {
+		message raft.Message
+		seconds unit.Time
+	}{
+		{&raft.InstallSnapshot{Length: uint64(4 * header)}, 5},
+		{&raft.Ping{}, 2},
+		{&raft.AppendEntriesReply{}, 4},
+		{&raft.AppendEntries{}, 8},
+		{&raft.ForwardProposal{}, 9},
+	} {
+		if got := n.Route(0, 1, 2, test.message).Arrival; got != test.seconds*unit.Second {
+			t.Errorf("%T arrives at %v, want %d s", test.message, got, test.seconds)
+		}
+	}
+}
+
+func TestPacketLossOnlyDelays(t *testing.T) {
+	const messages = 10_000
+	for _, test := range []struct {
+		interval unit.Time
+		packets  int
+		// usualDelay is the cost of one loss, which about that many messages must have.
+		usualDelay unit.Time
+		delayed    int
+	}{
+		{10 * unit.Second, 1, 202 * unit.Millisecond, 100},
+		{50 * unit.Millisecond, 1, 52 * unit.Millisecond, 100},
+		{10 * unit.Second, 5, 2 * unit.Millisecond, 400},
+	} {
+		n := newNetwork(2)
+		n.SetLink(LinkSet{A: Everyone, B: Everyone}, &action.Link{Latency: n.defaults.Latency, PacketLoss: unit.Always / 100})
+
+		delays, previous := map[unit.Time]int{}, unit.Time(0)
+		for i := range unit.Time(messages) {
+			r := n.Route(i*test.interval, 1, 2, &raft.InstallSnapshot{Length: uint64((test.packets - 1) * packetSize)})
+			if r.Dropped != trace.NoCause || r.Arrival < previous {
+				t.Fatalf("message %d is lost, or overtakes another: %+v", i, r)
+			}
+			previous = r.Arrival
+			delays[r.Arrival-i*test.interval-unit.Millisecond]++
+		}
+		if got := delays[test.usualDelay]; got < test.delayed*2/3 || got > test.delayed*4/3 || delays[0] < messages*9/10 {
+			t.Errorf("%+v: the delays are %v", test, delays)
+		}
+	}
+}
