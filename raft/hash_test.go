@@ -71,9 +71,9 @@ func (l *leaderState) hash(h *mix.Hash) {
 }
 
 func (p *progress) hash(h *mix.Hash) {
-	hashUints(h, uint64(p.id), uint64(p.match), uint64(p.next), uint64(p.state), boolToUint(p.paused),
+	hashUints(h, uint64(p.id), uint64(p.match), uint64(p.next), uint64(p.state), boolToUint(p.awaitsReply),
 		uint64(p.sentCommit), p.ackedRound, uint64(p.ackedSendTime), uint64(p.lastContact), uint64(p.incarnation),
-		p.offset, uint64(p.chunkSentAt), uint64(p.backtrackedAt), boolToUint(p.isUnreadable))
+		p.offset, uint64(p.probeEnd), uint64(p.chunkSentAt), uint64(p.backtrackedAt), boolToUint(p.isUnreadable))
 	p.pendingSnapshot.hash(h)
 	h.String(fmt.Sprint(p.inflight))
 }

@@ -11,7 +11,7 @@ func (n *Node) heartbeat() {
 	for i := range n.lead.progress {
 		p := &n.lead.progress[i]
 		if p.state == probing {
-			p.paused = false // repeat the probe, which may have been lost
+			p.awaitsReply = false // repeat the probe, which may have been lost
 		}
 		n.sendHeartbeat(p)
 		if n.isFarBehind(p) {
@@ -24,7 +24,7 @@ func (n *Node) heartbeat() {
 // some, unless Options.EmptyHeartbeat is set.
 func (n *Node) sendHeartbeat(p *progress) {
 	sent := len(n.out.Sends)
-	if p.next < n.log.first() || !n.config.Options.EmptyHeartbeat {
+	if needsSnapshot := p.next < n.log.first(); needsSnapshot || !n.config.Options.EmptyHeartbeat {
 		n.replicate(p)
 	}
 
@@ -39,12 +39,12 @@ func (n *Node) sendHeartbeat(p *progress) {
 
 // isFarBehind reports whether follower p may lack more than maxProbeBytes, so that a heartbeat may wait behind data.
 func (n *Node) isFarBehind(p *progress) bool {
-	// The size of compacted entries is known only if they are in flight. Otherwise, the follower gets the snapshot.
+	// Compacted entries can't be measured. Either they are in flight, or the follower gets the snapshot instead.
 	lacksCompacted := p.match < n.log.base.Index
 	if lacksCompacted && (p.inflightBytes > maxProbeBytes || n.snapshot.Size > maxProbeBytes) {
 		return true
 	}
-	return !n.fitsInProbe(p.match + 1)
+	return !n.tailFitsInProbe(p.match + 1)
 }
 
 // sendPing tells follower p that this member still leads.

@@ -13,15 +13,17 @@ type progress struct {
 	// next is the index of the next log entry to send to the follower.
 	next  Index
 	state progressState
-	// paused is set while a probe or a snapshot chunk is in flight.
-	paused bool
+	// awaitsReply is set while a probe or a snapshot chunk is in flight.
+	awaitsReply bool
+	// probeEnd is the index up to which the follower's log matches once it accepts the latest probe.
+	probeEnd Index
 	// backtrackedAt is when a rejection last lowered next.
 	backtrackedAt time.Duration
 	// inflight lists the batches of entries that were sent while replicating and are not acknowledged, oldest first.
 	inflight []inflightAppend
 	// inflightBytes is the total payload of those batches (invariant 13).
 	inflightBytes int
-	// sentCommit is the highest commit index sent to the member.
+	// sentCommit is the highest index that the messages sent so far let the follower commit.
 	sentCommit Index
 	// ackedRound is the highest ReadIndex heartbeat round that the follower has acknowledged.
 	ackedRound uint64
@@ -65,17 +67,22 @@ func (s progressState) String() string {
 	return [...]string{"probe", "replicate", "snapshot"}[s]
 }
 
-// advanceMatch records that the follower's log matches up to matchIndex, and resumes pipelining. A follower that still
-// needs entries before firstIndex, the start of the leader's log, keeps receiving its snapshot.
-func (p *progress) advanceMatch(matchIndex, firstIndex Index) {
+// recordMatch implements Figure 2, Leaders: after a success, update nextIndex and matchIndex.
+func (p *progress) recordMatch(matchIndex Index) {
 	p.match = max(p.match, matchIndex)
 	p.next = max(p.next, matchIndex+1)
+}
+
+// becomeReplicating records that the follower's log matches up to matchIndex, and pipelines. A follower that still
+// needs entries before firstIndex, the start of the leader's log, keeps receiving its snapshot.
+func (p *progress) becomeReplicating(matchIndex, firstIndex Index) {
+	p.recordMatch(matchIndex)
 	if p.state == snapshotting && p.next < firstIndex {
 		return // a reply to a message from before the snapshot
 	}
 
 	p.state = replicating
-	p.paused = false
+	p.awaitsReply = false
 
 	// The acknowledged messages no longer count for flow control.
 	k := 0
@@ -89,16 +96,20 @@ func (p *progress) advanceMatch(matchIndex, firstIndex Index) {
 // becomeProbing stops pipelining, and probes backward from nextIndex for the last entry that both logs share.
 func (p *progress) becomeProbing(nextIndex Index) {
 	p.next = max(p.match+1, nextIndex)
-	p.state = probing
-	p.paused = false
+	p.reset(probing)
+}
+
+// reset enters a state with no messages in flight. Replies to earlier ones may still arrive.
+func (p *progress) reset(state progressState) {
+	p.state = state
+	p.awaitsReply = false
 	p.inflight = p.inflight[:0]
 	p.inflightBytes = 0
 }
 
 // becomeSnapshotting starts sending a snapshot.
 func (p *progress) becomeSnapshotting(s Snapshot) {
-	p.becomeProbing(p.next)
-	p.state = snapshotting
+	p.reset(snapshotting)
 	p.pendingSnapshot = s
 	p.offset, p.chunkSentAt = 0, 0
 	p.isUnreadable = false
@@ -116,7 +127,7 @@ func (p *progress) trackSent(lastIndex Index, payloadBytes int) {
 func (p *progress) canSend(c *Config) bool {
 	switch {
 	case p.state != replicating:
-		return !p.paused
+		return !p.awaitsReply
 	case c.Options.StopAndWait:
 		return len(p.inflight) == 0
 	default:
@@ -125,7 +136,7 @@ func (p *progress) canSend(c *Config) bool {
 }
 
 // observeIncarnation records the follower's restart count from a reply, and returns false if the reply predates a
-// restart. A restarted follower is probed from scratch, because its disk may have lost acknowledged entries.
+// restart. The leader forgets a restarted follower's match index, because its disk may have lost entries.
 func (p *progress) observeIncarnation(header ReplyHeader) bool {
 	if header.Incarnation < p.incarnation {
 		return false
@@ -133,7 +144,7 @@ func (p *progress) observeIncarnation(header ReplyHeader) bool {
 
 	if header.Incarnation > p.incarnation && p.incarnation > 0 { // 0 means that this is the first reply
 		p.match = 0
-		p.becomeProbing(p.next)
+		p.reset(probing)
 	}
 	p.incarnation = header.Incarnation
 	return true

@@ -190,7 +190,7 @@ func (n *Node) startRound() {
 			replacesHeartbeat = false // a ping reveals no lost entries
 			n.sendPing(p)
 		default:
-			replacesHeartbeat = replacesHeartbeat && !p.paused // only a real heartbeat repeats a probe
+			replacesHeartbeat = replacesHeartbeat && !p.awaitsReply // only a real heartbeat repeats a probe
 			n.sendHeartbeat(p)
 		}
 	}

@@ -3,13 +3,15 @@ package raft
 // This file is the leader's side of log replication (§5.3); follower.go has the other side.
 //
 // The paper's leader sends the entries from nextIndex on, and advances nextIndex when the follower accepts them. That
-// allows one message per round trip. So this leader does it only until it knows where the logs agree, which is called
-// probing. Then it pipelines: it advances nextIndex as it sends, without waiting for replies (thesis §10.2.2).
+// allows one message per round trip. This leader starts that way, which is called probing. Once it knows where the logs
+// agree, it pipelines: it advances nextIndex as it sends, without waiting for replies (thesis §10.2.2).
 //
-//	            success
-//	probing ──────────────► replicating
-//	        ◄──────────────
-//	           rejection
+//	            success                  entries were compacted
+//	probing ──────────────► replicating ────────────────────────► snapshotting
+//	        ◄──────────────             ◄────────────────────────
+//	           rejection                   snapshot is installed
+//
+// Probing also leads to a snapshot, if it goes back beyond the start of the log.
 //
 // The leader has no timer for lost messages. If one is lost, the follower lacks the entry before the next message, and
 // rejects that one. There always is a next message, because heartbeats also start at nextIndex. For example:
@@ -42,9 +44,9 @@ func (n *Node) replicate(p *progress) {
 		return
 	}
 
-	// Without pipelining, each message is a probe, as in the paper. If the entries are too large for that, the state
-	// stays replicating, and canSend allows one batch at a time.
-	if n.config.Options.StopAndWait && len(p.inflight) == 0 && n.fitsInProbe(p.next) {
+	// StopAndWait is the paper's leader, which never stops probing. Only entries that are too large for a probe are
+	// still sent in batches, one at a time.
+	if n.config.Options.StopAndWait && len(p.inflight) == 0 && n.tailFitsInProbe(p.next) {
 		p.state = probing
 	}
 
@@ -57,7 +59,7 @@ func (n *Node) replicate(p *progress) {
 		}
 	}
 
-	// Don't make the follower wait for the next heartbeat before it can apply what it has.
+	// Announce a new commit index now, so that the follower can apply its entries before the next heartbeat.
 	if p.sentCommit < min(n.commit, p.match) {
 		n.sendAppend(p, nil)
 	}
@@ -67,11 +69,11 @@ func (n *Node) replicate(p *progress) {
 // heartbeat. If the follower lacks only a little, the entries go along, which saves a round trip.
 func (n *Node) sendProbe(p *progress) {
 	var entries []Entry
-	if n.fitsInProbe(p.next) {
+	if n.tailFitsInProbe(p.next) {
 		entries, _ = n.nextBatch(p.next)
 	}
 	n.sendAppend(p, entries)
-	p.paused = true
+	p.awaitsReply, p.probeEnd = true, p.next-1+Index(len(entries))
 }
 
 // sendBatch sends follower p its next entries, and assumes that they arrive.
@@ -89,11 +91,13 @@ func (n *Node) handleAppendEntriesReply(from ID, m *AppendEntriesReply) {
 		return
 	}
 
+	isProbeOutstanding := p.state == probing && p.awaitsReply && m.Match < p.probeEnd
 	switch {
-	case m.Success && n.awaitsLaterReply(p, m):
-		p.match = max(p.match, m.Match)
+	case m.Success && n.config.Options.StopAndWait && isProbeOutstanding:
+		// If this older reply released the next message, each heartbeat would add one to those in flight.
+		p.recordMatch(m.Match)
 	case m.Success:
-		p.advanceMatch(m.Match, n.log.first())
+		p.becomeReplicating(m.Match, n.log.first())
 	case p.isStaleRejection(m):
 		n.ignore(Stale)
 	default:
@@ -101,13 +105,6 @@ func (n *Node) handleAppendEntriesReply(from ID, m *AppendEntriesReply) {
 	}
 
 	n.afterReply(p) // this sends the next entries, or the next probe
-}
-
-// awaitsLaterReply reports whether a leader without pipelining has entries in flight that the success m does not
-// cover. If m released another message, each heartbeat would add one to those in flight.
-func (n *Node) awaitsLaterReply(p *progress, m *AppendEntriesReply) bool {
-	isWaiting := n.config.Options.StopAndWait && p.state == probing && p.paused
-	return isWaiting && m.Match < p.next && n.fitsInProbe(p.next)
 }
 
 // isStaleRejection reports whether the leader has already reacted to what the rejection m says.
@@ -122,7 +119,8 @@ func (p *progress) isStaleRejection(m *AppendEntriesReply) bool {
 	}
 
 	// One loss makes the follower reject all later messages in flight. If the network reorders, some of these
-	// rejections arrive after pipelining has resumed. Going back for each would make the messages multiply.
+	// rejections arrive after pipelining has resumed. Going back for each would make the messages multiply, so ignore
+	// those of messages from before the last backtrack.
 	return m.Sent <= p.backtrackedAt
 }
 
@@ -134,7 +132,7 @@ func (n *Node) backtrack(p *progress, m *AppendEntriesReply) {
 	case n.config.Options.FastBacktrack:
 		next = min(next, n.skipConflict(m.Conflict))
 	case p.state == replicating:
-		// The logs agree up to p.match. Stepping back to there would cost a round trip for each entry in flight.
+		// Jump to where the logs are known to agree. Going back one entry at a time would cost a round trip for each.
 		next = p.match + 1
 	}
 
@@ -156,8 +154,8 @@ func (n *Node) skipConflict(conflict Position) Index {
 	return conflict.Index
 }
 
-// fitsInProbe reports whether the log from index first to its end has at most maxProbeBytes.
-func (n *Node) fitsInProbe(first Index) bool {
+// tailFitsInProbe reports whether the log from index first to its end has at most maxProbeBytes.
+func (n *Node) tailFitsInProbe(first Index) bool {
 	size := 0
 	for i := max(first, n.log.first()); i <= n.log.last.Index && size <= maxProbeBytes; i++ {
 		e := n.log.at(i)

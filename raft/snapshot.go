@@ -84,12 +84,12 @@ func (n *Node) sendSnapshot(p *progress) {
 		if n.snapshot.Size > maxProbeBytes {
 			// Probe with an empty chunk first. The follower may be down, or have a part of the file already.
 			n.sendChunk(p, 0)
-			p.paused = true
+			p.awaitsReply = true
 		}
 	}
 
-	if !p.paused && p.offset < p.pendingSnapshot.Size {
-		p.paused, p.chunkSentAt = true, n.now
+	if !p.awaitsReply && p.offset < p.pendingSnapshot.Size {
+		p.awaitsReply, p.chunkSentAt = true, n.now
 		n.sendChunk(p, n.config.MaxChunk)
 	}
 }
@@ -263,12 +263,13 @@ func (n *Node) handleInstallSnapshotReply(from ID, m *InstallSnapshotReply) {
 
 	switch {
 	case m.Match > 0:
-		p.advanceMatch(m.Match, n.log.first())
+		p.becomeReplicating(m.Match, n.log.first())
 	case p.state == snapshotting && m.Checksum == p.pendingSnapshot.Checksum && m.Offset <= p.pendingSnapshot.Size:
 		// Continue if the chunk in flight has arrived, or if a heartbeat that followed it shows that it has not. Other
 		// replies are duplicates, or older than the chunk. If they released one too, the chunks would multiply.
-		if m.Offset > p.offset || m.Sent > p.chunkSentAt {
-			p.offset, p.paused = m.Offset, false
+		hasArrived, isFromLaterHeartbeat := m.Offset > p.offset, m.Sent > p.chunkSentAt
+		if hasArrived || isFromLaterHeartbeat {
+			p.offset, p.awaitsReply = m.Offset, false
 		}
 	default:
 		n.ignore(Stale)

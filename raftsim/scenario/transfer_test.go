@@ -34,15 +34,13 @@ at 7s client you@S1 get x
 run 7.5s
 expect count op-completed by you 3`},
 
-		{"a chunk takes longer than an election timeout", "snapshots every 400
-rules paper", `
+		{"a chunk takes longer than an election timeout", "snapshots every 400\nrules paper", `
 at 4s link S3 bandwidth 64KiB
 run 15s
 expect elections 1
 expect count snapshot-installed at S3 1`},
 
-		{"a batch takes longer than an election timeout", "snapshots every 0
-rules paper forward", `
+		{"a batch takes longer than an election timeout", "snapshots every 0\nrules paper forward", `
 at 4s link S3 bandwidth 64KiB
 at 16s client you@S3 get x
 run 17s
