@@ -103,17 +103,27 @@ func (c *checker) search() {
 	switch {
 	case c.budget.Exhausted:
 		v.Reason = fmt.Sprintf("the budget of %d steps ran out with %d of %d responses linearized "+
-			"and %d unacknowledged revisions: give more steps or time, the applied log, or a shorter history",
-			c.budget.Limit, rp.deepest, len(c.order), len(c.gaps))
+			"and %d unacknowledged revisions: give more steps or time, or %s",
+			c.budget.Limit, rp.deepest, len(c.order), len(c.gaps), c.formatAdvice())
 	case ok:
 		v.Result = linearize.Linearizable
 	case rp.ambiguousLeases:
-		v.Reason = rp.violation().reason + "; but concurrent requests on leases could have another order: " +
-			"add the applied log to decide"
+		v.Reason = fmt.Sprintf("concurrent requests on leases have several possible orders, and the one that was "+
+			"tried does not explain a later response (%s): %s", rp.violation().reason, c.formatAdvice())
 	default:
 		rp.violation().report(v)
 		c.failedAtGap = rp.mismatch.gap != 0
 	}
+}
+
+// formatAdvice says how to make an undecided history easier to check. It suggests the applied log only if that is
+// missing, because the simulator supplies it without the user's help.
+func (c *checker) formatAdvice() string {
+	const advice = "try a shorter run or fewer clients"
+	if len(c.opts.Applied) == 0 {
+		return advice + "; the applied log may also help"
+	}
+	return advice
 }
 
 // formatGaps says how many revisions no acknowledged write created, as in "the 3 unacknowledged revisions".

@@ -2,6 +2,7 @@ package kvcheck
 
 import (
 	"math"
+	"strings"
 	"testing"
 
 	"github.com/castaway-kv/castaway/kv"
@@ -218,6 +219,70 @@ func TestListBeforeGrant(t *testing.T) {
 	for _, opts := range []linearize.Options{{}, {Applied: log}} {
 		if v := Check(h, opts); v.Result != linearize.Linearizable {
 			t.Error(v)
+		}
+	}
+}
+
+// Reads must precede the concurrent grants that they missed, even if the grants have too many orders to try them all.
+func TestReadsBeforeManyGrants(t *testing.T) {
+	const grants, timedOut = 9, 99
+	header := kvtest.Header(1)
+	read := func(r kv.Request, resp kv.Response) linearize.Operation { return kvtest.Completed(0, 2, 3, r, resp) }
+	list := func(ids ...kv.LeaseID) linearize.Operation {
+		return read(kv.LeaseListRequest{}, kv.LeaseListResponse{Header: header, Leases: ids})
+	}
+
+	for name, reads := range map[string]linearize.History{
+		"empty list":      {list()},
+		"growing lists":   {list(2, 5, 7), list(5)},
+		"timed-out grant": {list(timedOut)},
+		"keep-alive":      {read(kv.LeaseKeepAliveRequest{ID: 1}, kv.LeaseKeepAliveResponse{Header: header, ID: 1})},
+		"time to live": {
+			read(kv.LeaseTimeToLiveRequest{ID: 1}, kv.LeaseTimeToLiveResponse{Header: header, ID: 1, TTL: -1}),
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			var h linearize.History
+			var log []linearize.AppliedEntry
+			for i := range grants {
+				h = append(h, kvtest.Granted(i, 1, 4, kv.LeaseID(1+i), 5))
+				log = append(log, linearize.AppliedEntry{Index: uint64(1 + i), Op: i, Request: h[i].Request})
+			}
+			for _, op := range reads {
+				op.Client = len(h)
+				h = append(h, op)
+			}
+			h = append(h, kvtest.Unknown(len(h), 1, kv.LeaseGrantRequest{ID: timedOut, TTL: 5}),
+				kvtest.Completed(0, 5, 6, kv.PutRequest{Key: "a", Lease: 1}, kvtest.PutOK(2)))
+
+			for _, opts := range []linearize.Options{{}, {Applied: log}} {
+				v := Check(h, opts)
+				if v.Result != linearize.Linearizable || v.Algorithm != linearize.RevisionOrder {
+					t.Errorf("%v by %v", v, v.Algorithm)
+				}
+			}
+
+			// If lease 1 was granted before the reads began, they prove that it has expired.
+			h[0].Call, h[0].Return = 0, 1
+			if v := Check(h, linearize.Options{Applied: log}); v.Result != linearize.Violation {
+				t.Errorf("put with an expired lease: %v", v)
+			}
+		})
+	}
+}
+
+// An undecided verdict suggests the applied log only to a caller who has not supplied it.
+func TestAdviceOnAppliedLog(t *testing.T) {
+	h := linearize.History{
+		kvtest.Granted(1, 1, 2, 1, 5), kvtest.Granted(2, 1, 2, 1, 9),
+		kvtest.Completed(1, 3, 4, kv.PutRequest{Key: "a", Lease: 2}, kvtest.PutOK(2)),
+	}
+	for steps, cause := range map[int64]string{1: "ran out", 3: "several possible orders"} {
+		for _, log := range [][]linearize.AppliedEntry{nil, {{Index: 1, Request: h[0].Request}}} {
+			v := Check(h, linearize.Options{Steps: steps, Applied: log})
+			if !strings.Contains(v.Reason, cause) || strings.Contains(v.Reason, "applied log") != (log == nil) {
+				t.Errorf("%d steps, %d log entries: %v", steps, len(log), v)
+			}
 		}
 	}
 }

@@ -28,10 +28,7 @@ func (rp *replayer) linearizeReadSlot(from int) int {
 
 	deadline := rp.firstReturn[to]
 	g := &slotSearch{replayer: rp, remaining: ops, bestScore: math.MinInt64, nextReturn: deadline}
-	// Try the order of the applied log first, as far as it is known.
-	slices.SortStableFunc(g.remaining, func(a, b int) int {
-		return cmp.Or(cmp.Compare(rp.logIndex(a), rp.logIndex(b)), cmp.Compare(rp.history[a].Call, rp.history[b].Call))
-	})
+	rp.sortByLikelyOrder(g.remaining)
 	g.needed = rp.neededLeases(to)
 	g.maxScore = g.maxLeaseScore(ops)
 
@@ -64,6 +61,53 @@ func (rp *replayer) linearizeReadSlot(from int) int {
 	mayNotBeBest := g.bestScore < g.maxScore && g.ordersFound > 1
 	rp.ambiguousLeases = rp.ambiguousLeases || mayNotBeBest || g.hasConflictingTTLs(ops)
 	return to
+}
+
+// sortByLikelyOrder sorts ops (history indices) into the order that slotSearch tries first: that of the applied log,
+// as far as it is known, and otherwise that of the calls.
+//
+// The exception is a grant whose lease a concurrent read did not find, which moves behind the reads. The opposite order
+// is valid too, but implies that the lease expired at once. The search may never correct that, because it varies the
+// end of the order first, and seven concurrent operations already have more than maxSlotOrders orders.
+func (rp *replayer) sortByLikelyOrder(ops []int) {
+	// missedBy counts the concurrent reads that missed each grant. The more there are, the later it took effect.
+	missedBy := map[int]int{}
+	for _, i := range ops {
+		grant := &rp.history[i]
+		granted, ok := grant.Response.(kv.LeaseGrantResponse)
+		if !ok {
+			continue
+		}
+
+		for _, j := range ops {
+			read := &rp.history[j]
+			concurrent := read.Call <= grant.Return && grant.Call <= read.Return
+			if concurrent && reportsLeaseAbsent(read.Response, granted.ID) {
+				missedBy[i]++
+			}
+		}
+	}
+
+	slices.SortStableFunc(ops, func(a, b int) int {
+		return cmp.Or(
+			cmp.Compare(missedBy[a], missedBy[b]),
+			cmp.Compare(rp.logIndex(a), rp.logIndex(b)),
+			cmp.Compare(rp.history[a].Call, rp.history[b].Call),
+		)
+	})
+}
+
+// reportsLeaseAbsent reports whether resp says that lease id does not exist.
+func reportsLeaseAbsent(resp kv.Response, id kv.LeaseID) bool {
+	switch resp := resp.(type) {
+	case kv.LeaseKeepAliveResponse:
+		return resp.ID == id && resp.TTL <= 0
+	case kv.LeaseTimeToLiveResponse:
+		return resp.ID == id && !resp.Exists()
+	case kv.LeaseListResponse:
+		return !slices.Contains(resp.Leases, id)
+	}
+	return false
 }
 
 // logIndex returns the Raft log index of operation i or, if that is unknown, MaxUint64, so that i sorts last.
