@@ -37,14 +37,13 @@ func (n *Node) sendHeartbeat(p *progress) {
 	}
 }
 
-// isFarBehind reports whether follower p may lack more than maxProbeBytes, so that a heartbeat may wait behind data.
+// isFarBehind reports whether more than maxProbeBytes may be on their way to follower p, ahead of a heartbeat.
 func (n *Node) isFarBehind(p *progress) bool {
-	// Compacted entries can't be measured. Either they are in flight, or the follower gets the snapshot instead.
-	lacksCompacted := p.match < n.log.base.Index
-	if lacksCompacted && (p.inflightBytes > maxProbeBytes || n.snapshot.Size > maxProbeBytes) {
+	mayNeedSnapshot := p.match < n.log.base.Index
+	if p.inflightBytes > maxProbeBytes || (mayNeedSnapshot && n.snapshot.Size > maxProbeBytes) {
 		return true
 	}
-	return !n.tailFitsInProbe(p.match + 1)
+	return !n.tailFitsInProbe(p.match + 1) // this includes the batches that backtrack has forgotten
 }
 
 // sendPing tells follower p that this member still leads.

@@ -3,6 +3,7 @@ package raftsim
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 

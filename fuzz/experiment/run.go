@@ -82,7 +82,7 @@ type Meter struct {
 	term, termAtStart raft.Term
 	leaderChanges     int64
 	maxLag            raft.Index
-	// downtime is the total up to the latest step, at lastStep. The cluster is down since then, unless isWorking is set.
+	// downtime is the total up to the latest step, at lastStep. It grows from then on, unless isWorking is set.
 	downtime, lastStep unit.Time
 	isWorking          bool
 	hasSkipped         bool
