@@ -20,8 +20,9 @@ func TestABA(t *testing.T) {
 
 func exploreABA(t *testing.T, publish func(txn clientv3.Txn, status key, text string) clientv3.Txn) {
 	explore(t, func(t *testing.T, cluster *etcdtest.Cluster) {
-		setUp(t, cluster, "draft", "first", "live", "old", "other", "data")
-		setUp(t, cluster, "status", "ready")
+		reliable := cluster.ReliableClient()
+		setUp(t, reliable, "draft", "first", "live", "old", "other", "data")
+		setUp(t, reliable, "status", "ready")
 
 		var rules rules
 		publisher := func() {
@@ -66,6 +67,6 @@ func exploreABA(t *testing.T, publish func(txn clientv3.Txn, status key, text st
 			}
 		}
 		concurrently(publisher, editor)
-		rules.check(t, cluster)
+		rules.check(t, cluster, reliable)
 	}, 0)
 }

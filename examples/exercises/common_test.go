@@ -39,13 +39,13 @@ func explore(t *testing.T, test func(*testing.T, *etcdtest.Cluster), maxFaults i
 func isUnknown(err error) bool { return status.Code(err) == codes.Unavailable }
 
 // setUp puts keys and values in one transaction.
-func setUp(t *testing.T, cluster *etcdtest.Cluster, pairs ...string) {
+func setUp(t *testing.T, reliable *clientv3.Client, pairs ...string) {
 	t.Helper()
 	var puts []clientv3.Op
 	for pair := range slices.Chunk(pairs, 2) {
 		puts = append(puts, clientv3.OpPut(pair[0], pair[1]))
 	}
-	commit(t, cluster.ReliableClient().Txn(t.Context()).Then(puts...))
+	commit(t, reliable.Txn(t.Context()).Then(puts...))
 }
 
 // commit commits a transaction that can't time out.
@@ -146,10 +146,9 @@ func (r *rules) always(check func(change)) {
 }
 
 // check reads every revision of the store, and makes the checks.
-func (r *rules) check(t *testing.T, cluster *etcdtest.Cluster) {
+func (r *rules) check(t *testing.T, cluster *etcdtest.Cluster, reliable *clientv3.Client) {
 	t.Helper()
-	client := cluster.ReliableClient()
-	last, err := client.Get(t.Context(), "other") // a delayed request can still arrive before this one
+	last, err := reliable.Get(t.Context(), "other") // a delayed request can still arrive before this one
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -161,7 +160,7 @@ func (r *rules) check(t *testing.T, cluster *etcdtest.Cluster) {
 		reads = append(reads, clientv3.OpGet("", clientv3.WithPrefix(), clientv3.WithRev(revision+1)))
 	}
 	revisions := []store{nil}
-	for _, response := range commit(t, client.Txn(t.Context()).Then(reads...)).Responses {
+	for _, response := range commit(t, reliable.Txn(t.Context()).Then(reads...)).Responses {
 		revisions = append(revisions, newStore(response.GetResponseRange().Kvs))
 	}
 

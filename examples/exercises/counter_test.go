@@ -20,8 +20,9 @@ func TestCounter(t *testing.T) {
 
 func exploreCounter(t *testing.T, increment func(txn clientv3.Txn, v int, r int64) clientv3.Txn) {
 	explore(t, func(t *testing.T, cluster *etcdtest.Cluster) {
-		setUp(t, cluster, "n", "97", "other", "data")
-		setUp(t, cluster, "n", "98")
+		reliable := cluster.ReliableClient()
+		setUp(t, reliable, "n", "97", "other", "data")
+		setUp(t, reliable, "n", "98")
 
 		var rules rules
 		program := func() {
@@ -48,6 +49,6 @@ func exploreCounter(t *testing.T, increment func(txn clientv3.Txn, v int, r int6
 			}
 		}
 		concurrently(program, program)
-		rules.check(t, cluster)
+		rules.check(t, cluster, reliable)
 	}, 0)
 }

@@ -29,7 +29,8 @@ type holder struct {
 
 func exploreFencedWrite(t *testing.T, deposit func(txn clientv3.Txn, h holder, newBalance int) clientv3.Txn) {
 	explore(t, func(t *testing.T, cluster *etcdtest.Cluster) {
-		setUp(t, cluster, "balance", "100", "other", "data")
+		reliable := cluster.ReliableClient()
+		setUp(t, reliable, "balance", "100", "other", "data")
 
 		// Each turn has its own amount, so that the balance shows which turn has written it.
 		var rules rules
@@ -57,7 +58,7 @@ func exploreFencedWrite(t *testing.T, deposit func(txn clientv3.Txn, h holder, n
 			}
 		}
 		concurrently(newProgram("A"), newProgram("B"))
-		rules.check(t, cluster)
+		rules.check(t, cluster, reliable)
 	}, 1)
 }
 

@@ -28,7 +28,8 @@ func TestLeader(t *testing.T) {
 
 func exploreLeader(t *testing.T, campaign, resign func(txn clientv3.Txn, me string, lease clientv3.LeaseID) clientv3.Txn) {
 	explore(t, func(t *testing.T, cluster *etcdtest.Cluster) {
-		setUp(t, cluster, "other", "data")
+		reliable := cluster.ReliableClient()
+		setUp(t, reliable, "other", "data")
 
 		var rules rules
 		newProgram := func(me string) func() {
@@ -53,7 +54,7 @@ func exploreLeader(t *testing.T, campaign, resign func(txn clientv3.Txn, me stri
 			}
 		}
 		concurrently(newProgram("A"), newProgram("B"))
-		rules.check(t, cluster)
+		rules.check(t, cluster, reliable)
 	}, 2, faults.LostRequest, faults.LostResponse, faults.LateWrite)
 }
 

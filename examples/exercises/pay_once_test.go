@@ -23,7 +23,8 @@ func TestPayOnce(t *testing.T) {
 
 func explorePayOnce(t *testing.T, pay func(txn clientv3.Txn, receipt string, price, v int, r int64) clientv3.Txn) {
 	explore(t, func(t *testing.T, cluster *etcdtest.Cluster) {
-		setUp(t, cluster, "balance", "100", "other", "data")
+		reliable := cluster.ReliableClient()
+		setUp(t, reliable, "balance", "100", "other", "data")
 
 		var rules rules
 		program := func(receipt string, price int) {
@@ -62,7 +63,7 @@ func explorePayOnce(t *testing.T, pay func(txn clientv3.Txn, receipt string, pri
 				charges = append(charges, -c.added("balance"))
 			}
 		})
-		rules.check(t, cluster)
+		rules.check(t, cluster, reliable)
 		if !slices.Equal(slices.Sorted(slices.Values(charges)), []int{20, 30}) {
 			t.Errorf("the orders cost 30 and 20, but the balance was charged %v", charges)
 		}

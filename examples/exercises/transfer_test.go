@@ -30,7 +30,8 @@ type account struct {
 
 func exploreTransfer(t *testing.T, transfer func(txn clientv3.Txn, from, to account, amount int) clientv3.Txn) {
 	explore(t, func(t *testing.T, cluster *etcdtest.Cluster) {
-		setUp(t, cluster, "alice", "100", "bob", "50", "carol", "0", "other", "data")
+		reliable := cluster.ReliableClient()
+		setUp(t, reliable, "alice", "100", "bob", "50", "carol", "0", "other", "data")
 
 		var rules rules
 		program := func(from, to string, amount int) {
@@ -63,6 +64,6 @@ func exploreTransfer(t *testing.T, transfer func(txn clientv3.Txn, from, to acco
 			}
 		}
 		concurrently(func() { program("alice", "bob", 30) }, func() { program("bob", "carol", 20) })
-		rules.check(t, cluster)
+		rules.check(t, cluster, reliable)
 	}, 0)
 }
