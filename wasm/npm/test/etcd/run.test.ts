@@ -156,7 +156,9 @@ test("by default, a seed hangs after two hours", async () => {
 });
 
 test("by default, a busy seed hangs after 15 minutes", async () => {
+  let runs = 0;
   const program = async (cluster: Cluster) => {
+    if (++runs > 1) return; // the rerun of the failure would take as long again
     const etcd = new Etcd3(cluster.options());
     for (let i = 0; i < 101; i++) await Promise.all(Array.from({ length: 100 }, () => etcd.get("a")));
     await new Promise(() => {});
