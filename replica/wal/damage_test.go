@@ -28,12 +28,13 @@ func TestEveryBitFlip(t *testing.T) {
 			segments[s][bit/8] ^= 1 << (bit % 8)
 			checkDamage(t, b, segments, &got)
 		}
-		// Without the newer segment, recovery uses the older one.
-		for bit := 0; bit < 8*len(b.segments[0]); bit += depth.Stride() {
-			segments := [][]byte{bytes.Clone(b.segments[0])}
-			segments[0][bit/8] ^= 1 << (bit % 8)
-			checkDamage(t, b, segments, &got)
-		}
+	}
+
+	// Without the newer segment, recovery uses the older one.
+	for bit := 0; bit < 8*len(b.segments[0]); bit += depth.Stride() {
+		segments := [][]byte{bytes.Clone(b.segments[0])}
+		segments[0][bit/8] ^= 1 << (bit % 8)
+		checkDamage(t, b, segments, &got)
 	}
 
 	if got.intact == 0 || got.lost == 0 || got.noBase == 0 || got.unnoticed == 0 {
