@@ -65,7 +65,7 @@ func TestReplacedRuleIsCaught(t *testing.T) {
 		"UpToDate=always":     {violates: "LeaderCompleteness CommittedIsDurable"},
 		"UpToDate=by-length":  {violates: "LeaderCompleteness CommittedIsDurable"},
 		"MayGrantVote=always": {violates: "OneVote OneVotePerTerm ElectionSafety"},
-		"VoteCounts=copies":   {violates: "ElectionSafety"},
+		"VoteCounts=copies":   {violates: "ElectionSafety LeaderCompleteness"},
 		"VoteCounts=stale":    {violates: "ElectionSafety"},
 		"MayCampaign=learner": {violates: "LeaderIsVoter"},
 		"MayCampaign=lost":    {violates: "LostNeverLeads"},

@@ -104,7 +104,9 @@ func (w *World) checkResponse(a attempt, err error) {
 	}
 
 	lacksLeader := errors.Is(err, kv.ErrNoLeader) || errors.Is(err, kv.ErrLeaderChanged)
-	if lacksLeader || errors.Is(err, replica.ErrTransferring) {
+	// A read also ends at its client's deadline. That is a failure only if two whole rounds have passed.
+	isOverdue := errors.Is(err, kv.ErrTimeout) && c.round > c.pending[i].round+2
+	if lacksLeader || isOverdue || errors.Is(err, replica.ErrTransferring) {
 		member, op := c.pending[i].member, w.record.Op(a.opIndex())
 		w.violate("Responsiveness", []raft.ID{member},
 			"there was no fault, and %s still leads, but %s refuses the request of client %s: %v",

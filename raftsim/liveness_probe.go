@@ -15,6 +15,8 @@ import (
 // are not part of the history.
 type probe struct {
 	hasWritten, hasRead bool
+	// earlierProbes counts the requests that the check had sent before, whose replies prove nothing about this probe.
+	earlierProbes uint64
 	// retryAt is when the requests without a response are sent again. It is 0 before the first attempt.
 	retryAt unit.Time
 	// refusal is the member's latest error, if any.
@@ -29,7 +31,8 @@ func (p *probe) isComplete() bool { return p.hasWritten && p.hasRead }
 // the client's timeout may be too short.
 func (w *World) repeatProbe(id raft.ID) {
 	if p := &w.host(id).probe; w.settle.isRunning && p.isComplete() {
-		*p = probe{retryAt: p.retryAt, lateAt: w.now + catchUpTimeouts*w.config.Timing.Election.Max}
+		lateAt := w.now + catchUpTimeouts*w.config.Timing.Election.Max
+		*p = probe{earlierProbes: w.probesSent, retryAt: p.retryAt, lateAt: lateAt}
 	}
 }
 
@@ -98,7 +101,7 @@ func (w *World) sendProbe(h *host, request kv.Request) {
 // handleProbeReply records the reply r of member h to a probe.
 func (w *World) handleProbeReply(h *host, r replica.Reply) {
 	t, p := &w.settle.tenure, &h.probe
-	if t.leader == 0 || (r.Ticket&^probeTicket)>>1 <= t.earlierProbes {
+	if t.leader == 0 || (r.Ticket&^probeTicket)>>1 <= p.earlierProbes {
 		return
 	}
 

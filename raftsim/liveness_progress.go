@@ -21,8 +21,6 @@ type tenure struct {
 	// Otherwise nothing is required of this leader, and connected lists all members that it is in contact with.
 	connected []raft.ID
 	hasQuorum bool
-	// earlierProbes counts the probes that were sent before the tenure, whose replies prove nothing about it.
-	earlierProbes uint64
 	// written is the index of the first probe that was committed, or 0.
 	written raft.Index
 
@@ -46,7 +44,7 @@ func (t *tenure) isReplicated() bool { return t.written > 0 && t.reached >= t.wr
 // observeTenure starts a new tenure if the leader, its term or its configuration has changed.
 func (w *World) observeTenure() {
 	s := &w.settle
-	current := tenure{leader: w.Leader(), start: w.now, earlierProbes: w.probesSent}
+	current := tenure{leader: w.Leader(), start: w.now}
 	if current.leader != 0 {
 		current.term, current.config = w.host(current.leader).term, w.host(current.leader).core().Members()
 	}
@@ -58,7 +56,7 @@ func (w *World) observeTenure() {
 	if current.term != t.term || !current.config.Equal(t.config) {
 		*t = current
 		for i := range w.hosts {
-			w.hosts[i].probe = probe{}
+			w.hosts[i].probe = probe{earlierProbes: w.probesSent}
 		}
 	}
 

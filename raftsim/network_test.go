@@ -11,6 +11,7 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/random"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/raftsim/unit"
+	"github.com/castaway-kv/castaway/raftsim/internal/network"
 )
 
 // A partition blocks both directions until it heals.
@@ -97,25 +98,25 @@ func observeTraffic(t *testing.T, change func(*Config), until unit.Time, observe
 	return w
 }
 
-// Without reordering, the messages of a link arrive in the order in which they were sent.
+// Without reordering, the messages of a stream arrive in the order in which they were sent.
 func TestOrder(t *testing.T) {
 	for _, test := range []struct {
 		reorder   unit.PerMillion
 		overtakes bool
 	}{{0, false}, {unit.Always / 2, true}} {
-		latest := map[[2]raft.ID]uint64{}
+		latest := map[[3]any]uint64{}
 		overtaken := 0
 		observeTraffic(t, func(c *Config) {
 			c.Network.Latency.Range, c.Network.Reorder = unit.Range{Min: unit.Millisecond, Max: 20 * unit.Millisecond}, test.reorder
 		}, 3*unit.Second, func(e *trace.Event) {
-			link := [2]raft.ID{e.Member, e.Peer}
+			stream := [3]any{e.Member, e.Peer, network.IsData(e.Message)}
 			if e.Kind != trace.MessageDelivered {
 				return
 			}
-			if e.N < latest[link] {
+			if e.N < latest[stream] {
 				overtaken++
 			}
-			latest[link] = max(latest[link], e.N)
+			latest[stream] = max(latest[stream], e.N)
 		})
 		if overtaken > 0 != test.overtakes {
 			t.Errorf("reorder %d: %d messages were overtaken", test.reorder, overtaken)

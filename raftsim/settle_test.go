@@ -75,7 +75,7 @@ var nothingToEnd = []action.Action{
 // happened. All other fields that are reachable from a World are compared, so a new one is covered by default.
 var historyFields = map[string]string{
 	"World":   "config rng queue events hash record safety responses triggers",
-	"host":    "replica offlineCore timer wakeAt logSyncs",
+	"host":    "replica offlineCore timer wakeAt logSyncs syncEnd",
 	"client":  "op lastOp timer",
 	"Network": "lastID",
 	"Storage": "hadFault segment",

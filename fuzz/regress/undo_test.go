@@ -132,7 +132,7 @@ var undos = map[string]undo{
 			"_, waits := x.Action.(action.When); OLD && !(INJECTED && waits)")),
 	"expired-lease-listed": failsWith("Linearizability: .* lease list",
 		replace("linearize/internal/spec/lease.go", "if !resp.Exists()", "OLD || (INJECTED && resp.TTL < 0)"),
-		replace("linearize/kvcheck/slot_search.go", "resp.Exists()", "OLD && !(INJECTED && resp.TTL < 0)")),
+		replace("linearize/kvcheck/slot_search.go", "visit(resp.ID, resp.Exists()", "OLD && !(INJECTED && resp.TTL < 0)")),
 	"learner-has-the-newest": failsWith("Liveness: .* no leader",
 		replace("raftsim/liveness_conditions.go", "slices.Contains(intact, w.Leader())", "OLD || INJECTED")),
 	"lease-id-granted-again": failsWith("LeaseIsKept",

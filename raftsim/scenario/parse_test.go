@@ -64,7 +64,7 @@ func TestParse(t *testing.T) {
 		Election:  unit.Range{Min: 100 * unit.Millisecond, Max: 200 * unit.Millisecond},
 		Heartbeat: 20 * unit.Millisecond,
 	}
-	want.Network = action.Link{Latency: action.Latency{Range: unit.Range{Min: unit.Millisecond, Max: unit.Millisecond}}, Drop: 5000, Reorder: unit.Always}
+	want.Network = action.Link{Latency: action.Latency{Range: unit.Range{Min: unit.Millisecond, Max: unit.Millisecond}}, Drop: 5000}
 	got := s.Config()
 	if got.Members != want.Members || got.Seed != want.Seed || got.Options != want.Options ||
 		got.Timing != want.Timing || got.Network != want.Network || got.Disk != want.Disk {
@@ -187,7 +187,7 @@ func TestParseErrors(t *testing.T) {
 		{"rules", head + "rules raft\nrun 1s\n", `line 2, column 7: rules: unknown rules "raft": expected etcd or paper`},
 		{"not UTF-8", head + "run 1s\nexpect value k \xff\n", `line 3, column 16: not UTF-8: save the file as UTF-8, and write other bytes as "\xff" in double quotes`},
 		{"control character", head + "run 1s\x1b[2J\n", `line 2, column 7: control character '\x1b': write it as an escape in double quotes`},
-		{"settings", head + "network\nrun 1s\n", `line 2, column 8: network: the line ends too early: expected latency, drop, duplicate, reorder or bandwidth`},
+		{"settings", head + "network\nrun 1s\n", `line 2, column 8: network: the line ends too early: expected latency, drop, duplicate, reorder, packet-loss or bandwidth`},
 		{"setting", head + "network latncy 1ms\nrun 1s\n", `line 2, column 9: network: unknown setting "latncy": did you mean "latency"?`},
 		{"setting twice", head + "disk sync 1ms sync 1ms\nrun 1s\n", `line 2, column 15: disk: sync is given twice`},
 		{"setting without value", head + "disk sync\nrun 1s\n", `line 2, column 10: disk: sync: the line ends too early: expected a time such as 5ms, or 1ms..5ms`},
@@ -272,7 +272,7 @@ func TestParseErrors(t *testing.T) {
 		{"flap", head + "at 1s flap S1\nrun 3s\n", `line 2, column 12: at: flap: "S1" is not a time: expected one such as 20ms or 1.5s, in ns, us, ms, s or m`},
 		{"fast flap", head + "at 1s flap 1us S1\nrun 3s\n", `line 2, column 12: at: flap: a period of 1us is shorter than 1ms`},
 		{"link", head + "at 1s link S1 latncy 1ms\nrun 3s\n", `line 2, column 15: at: link: unknown word "latncy": did you mean "latency"?`},
-		{"link without more", head + "at 1s link S1\nrun 3s\n", `line 2, column 14: at: link: the line ends too early: expected latency, drop, duplicate, reorder, bandwidth or normal`},
+		{"link without more", head + "at 1s link S1\nrun 3s\n", `line 2, column 14: at: link: the line ends too early: expected latency, drop, duplicate, reorder, packet-loss, bandwidth or normal`},
 		{"message", head + "at 1s drop S1>S2 AppendEntris 1.1\nrun 3s\n", `line 2, column 18: at: drop: unknown message "AppendEntris": did you mean "AppendEntries"?`},
 		{"link of a message", head + "at 1s drop S1>S9 AppendEntries 1.1\nrun 3s\n", `line 2, column 18: at: drop: member "S9" does not exist: expected S1, S2, S3 or leader`},
 		{"delay", head + "at 1s delay S1>S2 AppendEntries 1.1\nrun 3s\n", `line 2, column 36: at: delay: the line ends too early: expected by`},

@@ -131,6 +131,7 @@ func everyAction(t *rapid.T) []action.Action {
 		action.ClockJump{Member: m, By: -span},
 		action.SetWallClock{Member: m, By: span},
 		action.Settle{Within: span},
+		action.Settle{Within: span, DrainAfter: span / 2},
 		action.Partition{A: a, B: b, OneWay: oneWay},
 		action.Heal{A: a, B: b, OneWay: oneWay},
 		action.Heal{},
@@ -192,6 +193,7 @@ func genLink(t *rapid.T) *action.Link {
 			Range: unit.Range{Min: minLatency, Max: minLatency + unit.Time(rapid.Int64Range(0, 99).Draw(t, "more"))},
 		},
 		Drop: probability("drop"), Duplicate: probability("duplicate"), Reorder: probability("reorder"),
+PacketLoss: probability("packet-loss") % unit.Always,
 		Bandwidth: rapid.Int64Range(0, unit.MaxSize).Draw(t, "bandwidth"),
 	}
 }

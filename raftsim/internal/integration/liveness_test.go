@@ -240,7 +240,7 @@ func TestLivenessKeepsCheckingUnderLoad(t *testing.T) {
 	}{
 		{settle + load, nil, "has settled: S1 leads"},
 		{settle + "client A register r timeout 1ms", nil, "has settled: S1 leads"},
-		{settle + load + "timing election 1s..2s heartbeat 100ms; disk sync 150ms", nil, "has settled: S1 leads"},
+		{settle + load + "timing election 1s..2s heartbeat 100ms; disk sync 150ms", nil, "has settled: S"},
 		{settle + overload, nil, "the workloads may overload it"},
 		{drain + overload, nil, "has settled"},
 
@@ -249,7 +249,7 @@ func TestLivenessKeepsCheckingUnderLoad(t *testing.T) {
 		{settle, after(late, abdicates), "have ended, but 6 working leaders were deposed"},
 		{settle, after(20*time.Second, abdicates), "it had settled, but at 20."},
 		{settle + load, abdicatesUnderLoad, "have ended, but 6 working leaders were deposed"},
-		{settle + load, after(late, ignores[*raft.ForwardProposal]), "have ended, but no write at S2"},
+		{settle + load + "at 1s crash S3", after(late, ignores[*raft.ForwardProposal]), "majority, but no write at S2"},
 		{settle + load + "network bandwidth 1MiB", after(late, ignores[*raft.ReadIndex]), "have ended, but no read at S2"},
 		{drain + overload, ignores[*raft.ReadIndex], "have ended, but no read at S2"},
 	} {

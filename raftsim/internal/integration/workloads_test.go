@@ -43,7 +43,7 @@ func leaseConfig(rng mix.Source, make func(i int) Workload) Config {
 			c.Schedule = append(c.Schedule, action.Scheduled{At: at, Action: action.Pause{Member: action.Leader}}, action.Scheduled{At: at + pause/2, Action: action.Resume{}})
 		}
 	}
-	c.Schedule = append(c.Schedule, action.Scheduled{At: 3 * generate.FaultPeriod, Action: action.Settle{Within: 60 * unit.Second}})
+	c.Schedule = append(c.Schedule, action.Scheduled{At: 3 * generate.FaultPeriod, Action: action.Settle{Within: 60 * unit.Second, DrainAfter: unit.Millisecond}})
 	return c
 }
 

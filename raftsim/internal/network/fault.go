@@ -60,7 +60,7 @@ func (n *Network) SetLink(s LinkSet, settings *action.Link) {
 	settings = cmp.Or(settings, &n.defaults)
 	n.forEachLink(s, func(l *link) {
 		if settings.Bandwidth != l.settings.Bandwidth {
-			l.control = stream{} // its queued messages keep their arrival times, but hold up no others
+			l.control.busyUntil = 0 // the queued messages keep their arrival times, but don't use the new bandwidth
 		}
 		l.settings = *settings
 	})
