@@ -326,14 +326,14 @@ func (in Inspector) HasWorkingLeader() bool {
 	return runs(leader) && safety.IsQuorum(supporters, leader.core().Members())
 }
 
-// MaxLag returns the largest number of committed entries that a member of the cluster has yet to apply. Members that
+// MaxLag returns by how many entries the shortest synced log in the cluster ends before the commit index. Members that
 // are down don't count.
 func (in Inspector) MaxLag() (lag raft.Index) {
 	w, commit := in.world, in.CommitIndex()
 	for i := range w.hosts {
 		h := &w.hosts[i]
-		if h.replica != nil && h.replica.Applied()+lag < commit && w.safety.Config().IsMember(h.id) {
-			lag = commit - h.replica.Applied()
+		if h.replica != nil && h.core().Durable()+lag < commit && w.safety.Config().IsMember(h.id) {
+			lag = commit - h.core().Durable()
 		}
 	}
 	return lag

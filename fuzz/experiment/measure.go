@@ -32,7 +32,7 @@ const (
 	Downtime
 	// TailLatency is like Latency, but the 99th percentile. A pending request counts if it has waited longer.
 	TailLatency
-	// Lag is the largest number of committed entries that a running member had yet to apply.
+	// Lag is the largest number of committed entries that a running member lacked on its disk.
 	Lag
 	NumMeasures
 )

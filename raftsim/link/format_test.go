@@ -10,7 +10,7 @@ import (
 // in CONTRIBUTING.md. The test does not compare the result of String, which depends on Go's compressor.
 func TestSavedLink(t *testing.T) {
 	const (
-		saved = "#s=2.YtdISS1LzdHkPDD9xSbGGb-zf4MZ8Uv_5YEZfufD4g9cfKhs8MQzs-FYWz_j85fn-8AyKkZbBcCMXyer1oMZvHvDloIZL1V4ZbCkTmPkREF6koBFOVqQG-oZFSvkJhZlQ2RSU6CRixbsuIMHEAAA__9D_T5Q"
+		saved = "#s=2.YtdISS1LzdHkPDD9xSbG9eGTl4EZ3lnBy8EMT93tkw9cfKj8XXODS8Oxtn7GZgMVf7DMIeb8aDDjuu2iejCDZ_6lG2DGRQ2vMCyp0xg5UZCeJGBRjhbkhnpGxQq5iUXZEJnUFGjkogU77uABBAAA___aTpQl"
 		text  = `castaway 1
 members 3
 client A B cas-counter counter increments 20 think 20ms..80ms

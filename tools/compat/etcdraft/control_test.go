@@ -2,6 +2,7 @@ package etcdraft
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -9,6 +10,7 @@ import (
 	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
@@ -38,6 +40,7 @@ func loadScenario(seed uint64) string {
 			names, pick("100%", "50%"), pick("16B", "256B", "1KiB"), pick("2ms", "20ms"), pick("leader", "S1", "S2")))
 	}
 
+	var actions []string
 	for range 1 + rng("faults", 2) {
 		fault := mix.Pick(rng, "fault",
 			[2]string{"link M latency " + pick("10ms", "30ms", "60ms", "120ms"), "link M normal"},
@@ -50,16 +53,17 @@ func loadScenario(seed uint64) string {
 		)
 		member, at := fmt.Sprint("S", 1+rng("member", members)), 500+rng("start", 1000)
 		for _, a := range fault[:1+rng("is repaired", 2)] {
-			lines = append(lines, fmt.Sprintf("at %dms %s", at, strings.Replace(a, "M", member, 1)))
+			actions = append(actions, fmt.Sprintf("at %4dms %s", at, strings.Replace(a, "M", member, 1)))
 			at += 100 << rng("duration", 5)
 		}
 	}
-	return strings.Join(lines, "\n")
+	slices.Sort(actions)
+	return strings.Join(append(lines, actions...), "\n")
 }
 
 // performance is what a cluster has achieved in a run.
 type performance struct {
-	// lag is the most committed entries that a running member had yet to apply.
+	// lag is the most committed entries that a running member lacked.
 	lag, completed, elections int64
 }
 
@@ -146,7 +150,11 @@ func TestControlFindsHandicaps(t *testing.T) {
 	for measure, handicap := range map[string]contender{
 		"lag":                func(c *raftsim.Config) { c.RaftLimits.MaxInflightBytes = 8 << 10 },
 		"completed requests": func(c *raftsim.Config) { c.Options.StopAndWait, c.Batch = true, 1 },
-		"elections":          func(c *raftsim.Config) { c.Timing.Heartbeat = c.Timing.Election.Min - unit.Millisecond },
+		"elections": func(c *raftsim.Config) {
+			for at := unit.Second; at < 5*unit.Second; at += unit.Second / 2 {
+				c.Schedule = append(c.Schedule, action.Scheduled{At: at, Action: action.Transfer{}})
+			}
+		},
 	} {
 		for i := uint64(0); !strings.Contains(compareWithControl(t, loadScenario(i), handicap), measure+": {"); i++ {
 			if i == 100 {
