@@ -17,7 +17,7 @@ import (
 type Case struct {
 	Config raftsim.Config
 	// Length is the maximum simulated duration of the run. If the schedule has an action.Settle, the run ends as soon
-	// as the cluster has recovered from its faults.
+	// as that check does.
 	Length unit.Time
 	// Bug is the name of the bug that is injected into the run, "" for none.
 	Bug string

@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/castaway-kv/castaway/raft"
-	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // Workloads can ask for more than a correct cluster can do. The check does not compute how much that is. It only asks
@@ -12,65 +11,84 @@ import (
 // failure counts only if it remains after the workloads have stopped. Whether our Raft uses a bottleneck well is tested
 // by comparing it with etcd's, in tools/compat/etcdraft.
 
-// observeLoad stops the workloads if that is due, and looks for a bottleneck while they run. If they have just ended
-// and may have overloaded the cluster, it starts the check again for the remaining time, and returns true.
+// observeLoad looks for a bottleneck while the workloads run. If they have ended, and may have kept the cluster from
+// settling, it starts the check again for the remaining time, and returns true.
 func (w *World) observeLoad() (hasRestarted bool) {
 	s := &w.settle
-	w.draining = w.draining || s.mustDrain(w.now)
-	if !s.hasLoad {
-		return false
-	}
-
-	if s.overload == "" && s.tenure.hasQuorum {
-		if text := w.describeBottleneck(); text != "" {
-			s.overload = "the workloads may overload it, because " + text + "; to stop them, add drain-after"
-		}
-	}
-
 	remaining := s.start + s.within - w.now
-	if s.hasLoad = w.hasLoad(); s.hasLoad || s.overload == "" || remaining == 0 {
-		return false
+	if w.hasLoad() {
+		w.observeBottlenecks()
+	} else if s.overload != "" && s.result == nil && remaining > 0 {
+		w.startSettleCheck(remaining, s.wasDisturbed)
+		return true
 	}
-	w.startSettleCheck(remaining, s.wasDisturbed)
-	return true
+	return false
 }
 
 // hasLoad reports whether a workload may still send requests.
 func (w *World) hasLoad() bool {
 	for i := range w.clients {
 		if w.clients[i].workload != nil {
-			return !w.draining
+			return !w.isDraining()
 		}
 	}
 	return false
 }
 
-// describeBottleneck says what limits the throughput of the leader and its connected members, or returns "".
-func (w *World) describeBottleneck() string {
-	c, t := &w.config, &w.settle.tenure
-	if c.RaftLimits != (RaftLimits{}) || c.Options.StopAndWait || c.Batch < defaultBatch {
-		return "the settings limit what the leader sends"
-	}
-
+// observeBottlenecks records what limits the throughput of the leader and its connected members, if anything does.
+func (w *World) observeBottlenecks() {
+	c, s, t := &w.config, &w.settle, &w.settle.tenure
 	isCongested := func(from, to raft.ID) bool {
 		return w.network.Settings(from, to).Bandwidth > 0 && w.network.Backlog(w.now, from, to) > c.Timing.Heartbeat
 	}
+
 	for _, id := range t.connected {
 		switch {
+		case s.isCongested || !t.hasQuorum:
 		case isCongested(t.leader, id) || isCongested(id, t.leader):
-			return "messages queue up between the leader and " + raft.Name(id)
+			s.overload, s.isCongested = "messages queue up between the leader and "+raft.Name(id), true
+		case c.RaftLimits != (RaftLimits{}) || c.Options.StopAndWait || c.Batch < defaultBatch:
+			s.overload = "the settings limit what the leader sends"
 		case w.host(id).stalled && len(w.operator.changes) > 0: // the operator waits for a responsive leader
-			return "the disk of " + raft.Name(id) + " keeps it busy"
+			s.overload = "the disk of " + raft.Name(id) + " keeps it busy"
 		}
 	}
-	return ""
+}
+
+// overloadExemption says how the workloads may have kept the cluster from settling, or returns "". Only a link's queue
+// can delay votes and pings, and so cost a leader.
+func (s *settleCheck) overloadExemption() string {
+	lacksLeader := s.tenure.leader == 0 || s.deposed > maxDeposed
+	if s.overload == "" || (lacksLeader && !s.isCongested) {
+		return ""
+	}
+	return "the workloads may overload it, because " + s.overload + "; to stop them, add drain-after"
+}
+
+// observeRequests probes each member at which a client's request hangs, and allows time for the forwarded writes that
+// wait on the way to the leader.
+func (w *World) observeRequests() {
+	s, t := &w.settle, &w.settle.tenure
+	for i := range w.clients {
+		if c := &w.clients[i]; c.op >= 0 {
+			if op := w.record.Op(c.op); op.Called >= s.start && w.now > op.Called+w.config.Timing.Election.Max {
+				w.repeatProbe(op.Member)
+			}
+		}
+	}
+
+	for _, id := range t.connected {
+		if t.hasQuorum {
+			s.maxTransferTime = max(s.maxTransferTime, transferSlack*w.network.Backlog(w.now, id, t.leader))
+		}
+	}
 }
 
 // isDrained reports whether the check has stopped the workloads, and the connected members and their clients have
 // finished all work.
 func (w *World) isDrained() bool {
 	s, t := &w.settle, &w.settle.tenure
-	if !s.mustDrain(w.now) || t.reached < t.target || len(w.responses.pending) > 0 {
+	if s.action.DrainAfter == 0 || !w.isDraining() || t.reached < t.target || len(w.responses.pending) > 0 {
 		return false
 	}
 
@@ -82,8 +100,5 @@ func (w *World) isDrained() bool {
 	return !slices.ContainsFunc(t.connected, func(id raft.ID) bool { return !w.host(id).probe.isComplete() })
 }
 
-// mustDrain reports whether the time of action.Settle.DrainAfter has come.
-func (s *settleCheck) mustDrain(now unit.Time) bool {
-	lastFault := s.start + s.within - s.action.Within // the end of the load may have started the check again
-	return s.action.DrainAfter > 0 && now >= lastFault+s.action.DrainAfter
-}
+// isDraining reports whether action.Settle.DrainAfter has stopped the workloads.
+func (w *World) isDraining() bool { return w.drainAt > 0 && w.now >= w.drainAt }

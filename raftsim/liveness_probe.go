@@ -27,11 +27,15 @@ type probe struct {
 
 func (p *probe) isComplete() bool { return p.hasWritten && p.hasRead }
 
-// repeatProbe probes member id again, because a client's request has failed there. That alone proves nothing, because
-// the client's timeout may be too short.
+// probeTimeouts is how many election timeouts a repeated probe may take: one until it is sent, and one for each of its
+// two round trips.
+const probeTimeouts = 3
+
+// repeatProbe probes member id again, because a client's request has failed or hangs there. That alone proves nothing:
+// the client's timeout may be too short, or an election may have lost the request.
 func (w *World) repeatProbe(id raft.ID) {
 	if p := &w.host(id).probe; w.settle.isRunning && p.isComplete() {
-		lateAt := w.now + catchUpTimeouts*w.config.Timing.Election.Max
+		lateAt := w.now + probeTimeouts*w.config.Timing.Election.Max
 		*p = probe{earlierProbes: w.probesSent, retryAt: p.retryAt, lateAt: lateAt}
 	}
 }

@@ -45,9 +45,10 @@ type settleCheck struct {
 	exemption string
 	// unmet describes the requirements that have made the check fail.
 	unmet []string
-	// hasLoad is set while workloads run. overload says why they may be too much for a correct cluster, or is "".
-	hasLoad  bool
-	overload string
+	// overload says why the workloads may be too much for a correct cluster, or is "". isCongested is set if the reason
+	// is a link's queue.
+	overload    string
+	isCongested bool
 	// isSettled is set while all requirements are met. If they were met before, but not any more at relapsedAt, relapse
 	// says what happened then.
 	isSettled  bool
@@ -76,7 +77,7 @@ func (w *World) execSettle(a action.Settle) (skipReason trace.Cause) {
 	w.traceAction(a)
 	w.settle.action = a
 	w.endFaults()
-	w.startSettleCheck(a.Within, false)
+	w.startAfterFault(false)
 	return trace.NoCause
 }
 
@@ -94,11 +95,24 @@ func (w *World) restartSettleCheck(a action.Action) {
 	case action.Settle: // it has started its own check
 	case action.EndFaults:
 		if s.wasDisturbed { // otherwise there was no fault to end
-			w.startSettleCheck(s.action.Within, false)
+			w.startAfterFault(false)
 		}
 	default:
-		w.startSettleCheck(s.action.Within, true)
+		w.startAfterFault(true)
 	}
+}
+
+// startAfterFault starts the check with its whole time limit. Workloads that have stopped stay stopped.
+func (w *World) startAfterFault(wasDisturbed bool) {
+	a := w.settle.action
+	switch {
+	case w.isDraining():
+	case a.DrainAfter > 0:
+		w.drainAt = w.now + a.DrainAfter
+	default:
+		w.drainAt = 0
+	}
+	w.startSettleCheck(a.Within, wasDisturbed)
 }
 
 // startSettleCheck gives the cluster that much time from now to settle.
@@ -106,7 +120,7 @@ func (w *World) startSettleCheck(within unit.Time, wasDisturbed bool) {
 	s := &w.settle
 	*s = settleCheck{
 		action: s.action, isRunning: true, number: s.number + 1, start: w.now, within: within,
-		wasDisturbed: wasDisturbed, hasLoad: w.hasLoad(),
+		wasDisturbed: wasDisturbed,
 	}
 	ids := w.MemberIDs()
 	for _, from := range ids {
@@ -137,6 +151,7 @@ func (w *World) pollSettle(number uint64) {
 		return // the check has started again
 	}
 	w.observeTenure()
+	w.observeRequests()
 	if s.isInSecondHalf(w.now) && s.exemption == "" {
 		s.exemption = w.livenessExemption()
 	}
@@ -158,10 +173,10 @@ func (w *World) concludeSettle(waiting []string) bool {
 	// Comparing the members' states is costly, so that happens only when it decides something.
 	if len(waiting) == 0 && (mayEnd || (isStable && !s.isSettled)) {
 		if waiting = w.describeDifferences(); len(waiting) == 0 {
-			w.recordSettled(isOver)
+			w.recordRequirementsMet(isOver, isStable)
 			return mayEnd
 		}
-		if isOver && w.excuse == "" && s.overload == "" { // a corrupted store needs further progress, for the alarm
+		if isOver && w.excuse == "" { // only a corrupted store needs further progress, to raise the alarm
 			w.failSettle(waiting, "")
 			return true
 		}
@@ -176,16 +191,21 @@ func (w *World) concludeSettle(waiting []string) bool {
 	return w.giveUpSettle(waiting, isOver)
 }
 
-// recordSettled notes that all requirements are met. The first time, that is the result, until a relapse withdraws it.
-// After a relapse, the cluster must last through the second half of the check, so that recurring trouble does not pass.
-func (w *World) recordSettled(isOver bool) {
+// recordRequirementsMet gives the result for a cluster that meets all requirements now. The first time, it has settled,
+// until a relapse withdraws that. After a relapse, it must last through the second half of the check, so that recurring
+// trouble does not pass.
+func (w *World) recordRequirementsMet(isOver, isStable bool) {
 	s := &w.settle
 	s.isSettled = true
+	hadTrouble := s.relapse != "" || (s.deposed > 0 && !isStable)
+
 	switch {
-	case s.result != nil, s.relapse != "" && !isOver:
-	case s.relapse != "" && s.isInSecondHalf(s.relapsedAt):
-		w.failSettle(nil, cmp.Or(s.exemption, s.overload, "a late message can do that once; use a longer settle"))
+	case s.result != nil, hadTrouble && !isOver:
+	case hadTrouble && s.isInSecondHalf(max(s.relapsedAt, s.tenure.start)):
+		const tooShort = "it has not been stable for long; use a longer settle"
+		w.failSettle(nil, cmp.Or(s.exemption, s.overloadExemption(), tooShort))
 	default:
+		s.overload, s.isCongested = "", false // a queue from catching up must not excuse later failures
 		w.traceSettled()
 	}
 }
@@ -205,13 +225,13 @@ func (w *World) giveUpSettle(waiting []string, isOver bool) bool {
 	s, t := &w.settle, &w.settle.tenure
 	elapsed := w.now - s.start
 	isStalled := (t.written == 0 || !t.hasQuorum) && elapsed >= stallTimeouts*w.config.Timing.Election.Max
-	isOverdue := (s.deposed > maxDeposed || w.isCatchUpOverdue()) && s.overload == ""
+	isOverdue := (s.deposed > maxDeposed || w.isCatchUpOverdue()) && s.overloadExemption() == ""
 
 	switch {
 	case (isOver || elapsed >= quorumTimeout) && !t.hasQuorum && w.hasLostQuorum():
 		w.setSettleResult(trace.Event{Kind: trace.QuorumLost})
 	case isOver:
-		w.failSettle(waiting, cmp.Or(s.exemption, s.overload, w.deadlineExemption()))
+		w.failSettle(waiting, cmp.Or(s.exemption, s.overloadExemption(), w.deadlineExemption()))
 	case isOverdue || ((isStalled || s.relapse != "") && w.livenessExemption() != ""):
 		w.failSettle(waiting, cmp.Or(s.exemption, w.livenessExemption()))
 	default:

@@ -332,9 +332,13 @@ func (in Inspector) MaxLag() (lag raft.Index) {
 	w, commit := in.world, in.CommitIndex()
 	for i := range w.hosts {
 		h := &w.hosts[i]
-		if h.replica != nil && h.core().Durable()+lag < commit && w.safety.Config().IsMember(h.id) {
-			lag = commit - h.core().Durable()
+		if h.replica == nil || h.core().Durable()+lag >= commit || !w.safety.Config().IsMember(h.id) {
+			continue
 		}
+
+		// Just after a snapshot is installed, its file is durable, but the new log is not.
+		stored := max(h.core().Durable(), h.core().Snapshot().Last.Index)
+		lag = max(lag, commit-min(stored, commit))
 	}
 	return lag
 }

@@ -137,7 +137,7 @@ func (w *World) scheduleTurn(c *client, i int, minPause unit.Time) {
 func (w *World) runTurn(i int) {
 	c := &w.clients[i]
 	c.turnScheduled = false
-	if w.draining {
+	if w.isDraining() {
 		// action.Settle is waiting for the cluster to become idle.
 		w.finishWorkload(c, i)
 		return

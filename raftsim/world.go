@@ -67,8 +67,8 @@ type World struct {
 	responses     responseCheck
 	settle        settleCheck
 	probesSent    uint64
-	// draining stops workloads from sending new requests; see action.Settle.DrainAfter.
-	draining bool
+	// drainAt is when the workloads stop, or 0 for never; see action.Settle.DrainAfter.
+	drainAt unit.Time
 	// lastStepped is the member whose replica ran last. A panic in the user's state machine is attributed to it.
 	lastStepped raft.ID
 	// excuse describes the first injected fault that Raft is not designed to survive, or is "" if there was none.

@@ -37,7 +37,7 @@ func (x *afterUsers) Observe(e *trace.Event) {
 func TestUsersMeetFaults(t *testing.T) {
 	c := Campaign{Profile: generate.Everything, Shard: Shard{0, 1}}
 	runs := map[trace.Kind]int{}
-	for ; c.Runs < 220; c.Runs++ {
+	for ; c.Runs < 660; c.Runs++ {
 		if run := c.Runs + 1; run%churnEvery == 0 || (run-run/churnEvery)%4 != 1 {
 			continue // it has no users
 		}

@@ -112,3 +112,12 @@ func TestSlowDiskAtLeader(t *testing.T) {
 		}
 	}
 }
+
+// A follower lacks only what it has missed, although a restart empties its store, and a snapshot its log.
+func TestLagAfterOutage(t *testing.T) {
+	const text = "castaway 1\nsnapshots every 10 keep 0\nnetwork latency 1ms\ndisk write 1us sync 1us\n" +
+		"client A register r writes 100% think 6ms endpoint S1\nat 0s timeout S1\nat 2s crash S3\nat 2.5s restart\nrun 3s"
+	if lag := Execute(mustParse(t, text), 1).Values[Lag].N / million; lag < 50 || lag > 53 {
+		t.Errorf("the lag is %d, want about 50", lag)
+	}
+}

@@ -141,7 +141,7 @@ func AddRecovery(rng Source, c *fuzz.Case) {
 	c.Config.Benign = false
 	c.Config.Seed = uint64(1 + rng("seed", 99))
 	c.Config.Timing = defaultTiming
-	addAction(&c.Config, c.Length, action.Settle{Within: limit})
+	addAction(&c.Config, c.Length, action.Settle{Within: limit, DrainAfter: turn})
 	for range min(rng("down", 4), (c.Config.Members-1)/2) {
 		member := mix.Pick(rng, "down", action.Leader, randomMember(rng, &c.Config))
 		addAction(&c.Config, c.Length, action.Crash{Member: member})

@@ -130,7 +130,7 @@ func (s *Shrinker) snapshotMoreOften() {
 	if s.Best.Config.Snapshots == raftsim.DefaultConfig(1).Snapshots {
 		return // the violation does not depend on snapshots
 	}
-	for _, every := range []int{1, 2, 5, 10} {
+	for _, every := range []int{1, 2, 3, 4, 5, 10} {
 		change := func(c *fuzz.Case) { c.Config.Snapshots.Every, c.Config.Snapshots.Keep = every, 0 }
 		if every >= s.Best.Config.Snapshots.Every || s.tryWithSeeds(change) {
 			return

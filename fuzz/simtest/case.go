@@ -1,6 +1,7 @@
 package simtest
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/castaway-kv/castaway/fuzz"
@@ -18,6 +19,8 @@ const (
 	settleAfter = unit.Second
 	// settleWithin is how long the cluster may take to recover after all faults have been repaired.
 	settleWithin = 30 * unit.Second
+	// drainAfter is how long the workloads continue in that time. The user's checks need a quiet cluster.
+	drainAfter = unit.Second
 )
 
 // newCase returns the test case for seed. It adds random faults if the user's schedule is empty, and a final recovery
@@ -25,10 +28,10 @@ const (
 func (r *runner) newCase(seed uint64) fuzz.Case {
 	config := r.config(seed)
 	varySnapshots(&config.Snapshots, seed)
+	if config.Network.Reorder == 0 && seed%4 != 0 {
+		config.Network.Reorder = unit.Always
+	}
 	if len(config.Schedule) == 0 {
-		if config.Network.Reorder == 0 && seed%4 != 0 { // like the other faults, reordering needs no setting
-			config.Network.Reorder = unit.Always
-		}
 		config.Schedule = generate.Faults(&config, faultPhaseLength, mix.NewSource(seed))
 		if config.Machine != nil && seed%3 == 1 {
 			prependLateRequests(&config)
@@ -36,16 +39,18 @@ func (r *runner) newCase(seed uint64) fuzz.Case {
 	}
 
 	var last, within unit.Time
-	for _, s := range action.Sorted(config.Schedule) {
+	config.Schedule = slices.Clone(action.Sorted(config.Schedule))
+	for i, s := range config.Schedule {
 		last = s.At
 		if a, ok := s.Action.(action.Settle); ok {
-			within = a.Within
+			a.DrainAfter = cmp.Or(a.DrainAfter, min(drainAfter, a.Within/2))
+			config.Schedule[i].Action, within = a, a.Within
 		}
 	}
 	if within == 0 {
 		last, within = last+settleAfter, settleWithin
-		end := action.Scheduled{At: last, Action: action.Settle{Within: within, DrainAfter: unit.Second}}
-		config.Schedule = append(slices.Clip(config.Schedule), end)
+		end := action.Scheduled{At: last, Action: action.Settle{Within: within, DrainAfter: drainAfter}}
+		config.Schedule = append(config.Schedule, end)
 	}
 
 	check := func(w *raftsim.World) (property, detail string) { return checkRun(w, r.checks) }

@@ -76,7 +76,9 @@ func Check(check func(*raftsim.World) error) Option {
 // cluster must recover. In some seeds, it must first do so while a minority of the members is still faulty.
 //
 // If you set Config.Schedule, end your faults with an action.Settle. Otherwise, Run ends them one second after the last
-// action.
+// action. The workloads stop about a second later, unless you set Settle.DrainAfter.
+//
+// If Config.Network.Reorder is 0, three of four seeds reorder all messages.
 //
 // To exercise snapshots, Run gives Config.Snapshots.Every and Keep small values that vary by seed, unless you have
 // changed them from those of [raftsim.DefaultConfig].

@@ -258,7 +258,7 @@ func workloadSettings(c *raftsim.Client) []setting {
 			countSetting("keys", &w.Keys),
 			probabilitySetting("writes", &w.Writes),
 			probabilitySetting("serializable", &w.Serializable),
-			sizeSetting("value-size", &w.ValueSize),
+			boundedSizeSetting("value-size", workload.MaxValueSize, &w.ValueSize),
 			countSetting("requests", &w.Requests),
 		}
 	case *workload.CASCounter:

@@ -180,11 +180,13 @@ func parseRulesStatement(r *parser) (text string, err error) {
 }
 
 // sizeSetting returns a setting that stores a size such as 64KiB in field, in bytes.
-func sizeSetting(name string, field *int) setting {
+func sizeSetting(name string, field *int) setting { return boundedSizeSetting(name, 1<<30, field) }
+
+func boundedSizeSetting(name string, limit int64, field *int) setting {
 	return wordSetting(name, "a size such as 64KiB", func(text string) (int, error) {
 		n, err := unit.ParseSize(text)
-		if err == nil && (n < 1 || n > 1<<30) {
-			err = fmt.Errorf("%s is not a size from 1B to 1GiB", syntax.Quote(text))
+		if err == nil && (n < 1 || n > limit) {
+			err = fmt.Errorf("%s is not a size from 1B to %s", syntax.Quote(text), unit.FormatSize(limit))
 		}
 		return int(n), err
 	}, func(n int) string { return unit.FormatSize(int64(n)) }, field)

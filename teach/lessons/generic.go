@@ -31,7 +31,7 @@ var genericSubmissions = []genericSubmission{
 	{"starting elections", elect + "timeout S1; " + genericWrite + "; timeout S2; timeout S3"},
 	{
 		"an unreliable network",
-		elect + "link S1 | S2 S3 latency 1ms..200ms drop 20% duplicate 30%; " + genericWrite,
+		elect + "link S1 | S2 S3 latency 1ms..200ms drop 20% duplicate 30% reorder 100%; " + genericWrite,
 	},
 }
 

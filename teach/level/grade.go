@@ -168,7 +168,10 @@ func (g *Game) runAttack(clients []raftsim.Client, attack []action.Scheduled, en
 	}
 
 	p := &position{game: g, world: w}
-	p.do(action.SetLink{}) // a slow link would spoil the fair chance
+	// A slow link would spoil the fair chance, and so would waiting behind the messages that it has delayed.
+	link := c.Network
+	link.Reorder = unit.Always
+	p.do(action.SetLink{Link: &link})
 	p.rest(false)
 	return p, nil
 }

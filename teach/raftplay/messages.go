@@ -99,6 +99,9 @@ func (r *Recorder) describeRaft(f flight) (m Message) {
 	case *raft.AppendEntriesReply:
 		m = r.describeAppendReply(&f, message)
 	case *raft.InstallSnapshot:
+		if message.Length == 0 {
+			return m // it only asks how much has arrived
+		}
 		m = Message{Label: "the result", Detail: fmt.Sprint("of #1 to #", message.Snapshot.Last.Index), Tone: ToneEntry}
 	case *raft.InstallSnapshotReply:
 		m = Message{Label: choose(message.Match > 0, "got it", ""), Tone: ToneYes}

@@ -243,12 +243,16 @@ func TestLivenessKeepsCheckingUnderLoad(t *testing.T) {
 		{settle + load + "timing election 1s..2s heartbeat 100ms; disk sync 150ms", nil, "has settled: S"},
 		{settle + overload, nil, "the workloads may overload it"},
 		{drain + overload, nil, "has settled"},
+		{settle + "network bandwidth 64KiB; client A register r writes 100% value-size 512KiB timeout 60s endpoint S2 " +
+			"think 3s", nil, "the workloads may overload it"},
+		{"at 1s settle 10s; network bandwidth 64KiB; client A register r writes 100% value-size 1MiB requests 1 " +
+			"endpoint S2", nil, "need more time"},
 
 		{settle + "rules etcd no-pre-vote; at 1s flap 1s S3 | S1 S2", nil, "it had settled, but at 2."},
 		{settle + "rules etcd no-pre-vote; at 1s flap 7s S3 | S1 S2", nil, "it had settled, but at 8."},
 		{settle, after(late, abdicates), "have ended, but 6 working leaders were deposed"},
 		{settle, after(20*time.Second, abdicates), "it had settled, but at 20."},
-		{settle + load, abdicatesUnderLoad, "have ended, but 6 working leaders were deposed"},
+		{settle + load + "batch 8", abdicatesUnderLoad, "have ended, but 6 working leaders were deposed"},
 		{settle + load + "at 1s crash S3", after(late, ignores[*raft.ForwardProposal]), "majority, but no write at S2"},
 		{settle + load + "network bandwidth 1MiB", after(late, ignores[*raft.ReadIndex]), "have ended, but no read at S2"},
 		{drain + overload, ignores[*raft.ReadIndex], "have ended, but no read at S2"},

@@ -152,7 +152,7 @@ func TestControlFindsHandicaps(t *testing.T) {
 		"completed requests": func(c *raftsim.Config) { c.Options.StopAndWait, c.Batch = true, 1 },
 		"elections": func(c *raftsim.Config) {
 			for at := unit.Second; at < 5*unit.Second; at += unit.Second / 2 {
-				c.Schedule = append(c.Schedule, action.Scheduled{At: at, Action: action.Transfer{}})
+				c.Schedule = append(c.Schedule, action.Scheduled{At: at, Action: action.Transfer{To: action.Target(1 + len(c.Schedule)%3)}})
 			}
 		},
 	} {
