@@ -54,6 +54,8 @@ type settleCheck struct {
 	isSettled  bool
 	relapse    string
 	relapsedAt unit.Time
+	// unmetAt is the last time at which a requirement was not met.
+	unmetAt unit.Time
 	// result is the verdict so far, or nil. While the check runs, it can only be trace.Settled.
 	result *trace.Event
 }
@@ -185,6 +187,7 @@ func (w *World) concludeSettle(waiting []string) bool {
 		return false
 	}
 
+	s.unmetAt = w.now
 	if s.isSettled {
 		w.recordRelapse(waiting[0])
 	}
@@ -201,7 +204,7 @@ func (w *World) recordRequirementsMet(isOver, isStable bool) {
 
 	switch {
 	case s.result != nil, hadTrouble && !isOver:
-	case hadTrouble && s.isInSecondHalf(max(s.relapsedAt, s.tenure.start)):
+	case hadTrouble && s.isInSecondHalf(s.unmetAt):
 		const tooShort = "it has not been stable for long; use a longer settle"
 		w.failSettle(nil, cmp.Or(s.exemption, s.overloadExemption(), tooShort))
 	default:

@@ -141,7 +141,7 @@ func busyTransfer(within string) string {
 // deposedLeader leaves S1 with many entries that it can't commit, and then makes the others write 20 kB.
 var deposedLeader = "network latency 10ms; snapshots every 1 keep 0 chunk 100B; at 500ms isolate S1; " +
 	"client A B C D E F register x writes 100% think 1ms endpoint S1; client other manual; " +
-	"at 3s settle 60s; at 3s client other@leader put k " + strings.Repeat("v", 20_000) + "; "
+	"at 3s settle 60s drain-after 100ms; at 3s client other@leader put k " + strings.Repeat("v", 20_000) + "; "
 
 // fallsBehindAgain makes S1 and S2 catch up, and then need another snapshot. Its transfer would never end if the check
 // kept sending them writes.

@@ -26,7 +26,7 @@ import (
 func runStress(t simtestutil.T, c Config) *World {
 	w := simtestutil.NewWorld(t, c)
 	settled := false
-	for next, ok := w.NextStepTime(); ok && next <= generate.FaultPeriod+generate.SettleTimeout && !settled; next, ok = w.NextStepTime() {
+	for next, ok := w.NextStepTime(); ok && next <= generate.FaultPeriod+generate.SettleTimeout && !w.HasFinishedSettling(); next, ok = w.NextStepTime() {
 		w.Step()
 		for _, e := range w.Events() {
 			settled = settled || e.Kind == trace.Settled || e.Kind == trace.QuorumLost
