@@ -4,8 +4,10 @@ package compat
 
 import (
 	"bufio"
+	"bytes"
 	"context"
 	"fmt"
+	"io"
 	"net"
 	"os"
 	"os/exec"
@@ -15,17 +17,20 @@ import (
 	"sync"
 	"syscall"
 	"testing"
+	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.uber.org/zap"
 )
 
-// etcdCluster is a faultyCluster of etcd processes with their default timing. Clients reach them on Unix sockets, and
-// other members through a relay that stands still during a partition.
+// etcdCluster is a faultyCluster of etcd processes. Clients reach them on Unix sockets, and other members through a
+// relay that can add latency, and stands still during a partition.
 type etcdCluster struct {
 	t            testing.TB
 	ctx          context.Context // ends the processes
+	cancel       context.CancelFunc
 	program, dir string
+	flags        []string
 	processes    []*exec.Cmd
 
 	mu       sync.Mutex
@@ -33,33 +38,53 @@ type etcdCluster struct {
 	peerURLs []string
 	// isolated is the peer URL of the member that is isolated, or "".
 	isolated string
+	delays   map[peerLink]time.Duration
+	// heldChunks counts the pieces of Raft traffic that a partition has held up, and delayedChunks those with a delay.
+	heldChunks    int
+	delayedChunks map[peerLink]int
 }
 
+// peerLink is one direction between the members with two peer URLs.
+type peerLink struct{ from, to string }
+
+// startEtcdCluster starts three members with etcd's default timing, and without fsync.
 func startEtcdCluster(t testing.TB, program string) *etcdCluster {
+	c := newEtcdCluster(t, program, "--unsafe-no-fsync")
+	for member := range 3 {
+		c.start(member, "new")
+	}
+	return c
+}
+
+// newEtcdCluster returns a cluster whose three members have yet to be started.
+func newEtcdCluster(t testing.TB, program string, flags ...string) *etcdCluster {
 	dir, err := os.MkdirTemp("", "compat") // t.TempDir's path can be too long for a socket
 	if err != nil {
 		t.Fatal(err)
 	}
 
-	c := &etcdCluster{t: t, ctx: beforeTimeout(t), program: program, dir: dir}
+	c := &etcdCluster{t: t, program: program, dir: dir, flags: flags}
+	c.delays, c.delayedChunks = map[peerLink]time.Duration{}, map[peerLink]int{}
+	c.ctx, c.cancel = context.WithCancel(beforeTimeout(t))
 	c.changed.L = &c.mu
-	t.Cleanup(func() {
-		c.setIsolated("")
-		for _, p := range c.processes {
-			if p != nil {
-				_ = p.Wait() // its context has ended
-			}
-		}
-		_ = os.RemoveAll(dir)
-	})
+	t.Cleanup(c.stop)
 
 	for range 3 {
 		c.newPeerURL()
 	}
-	for member := range 3 {
-		c.start(member, "new")
-	}
 	return c
+}
+
+// stop kills the members and removes their data. It may be called more than once.
+func (c *etcdCluster) stop() {
+	c.cancel()
+	c.setIsolated("")
+	for _, p := range c.processes {
+		if p != nil {
+			_ = p.Wait() // its context has ended
+		}
+	}
+	_ = os.RemoveAll(c.dir)
 }
 
 func (c *etcdCluster) path(name string, member int) string {
@@ -77,8 +102,8 @@ func (c *etcdCluster) start(member int, state string) {
 	cmd := exec.CommandContext(c.ctx, c.program, "--name", memberName(member), "--data-dir", c.path("data", member),
 		"--listen-client-urls", clientURL, "--advertise-client-urls", clientURL,
 		"--listen-peer-urls", fmt.Sprint("unix://peer:", member), "--initial-advertise-peer-urls", c.peerURLs[member],
-		"--initial-cluster", strings.Join(peers, ","), "--initial-cluster-state", state,
-		"--unsafe-no-fsync", "--log-level", "panic")
+		"--initial-cluster", strings.Join(peers, ","), "--initial-cluster-state", state, "--log-level", "panic")
+	cmd.Args = append(cmd.Args, c.flags...)
 	cmd.Dir, cmd.Stderr = c.dir, c.t.Output() // the socket for peers must be relative
 	if err := cmd.Start(); err != nil {
 		c.t.Fatal(err)
@@ -129,22 +154,58 @@ func (c *etcdCluster) relay(conn net.Conn, url, socket string) {
 		sender = string(match[1])
 	}
 
-	pass := func(read func([]byte) (int, error), to net.Conn) {
-		defer func() { _ = to.Close() }()
+	go c.pass(member, conn, peerLink{url, sender})
+	c.pass(requests, member, peerLink{sender, url})
+}
+
+// pass copies one direction of a connection. It keeps reading while data waits, so that delays do not add up.
+func (c *etcdCluster) pass(from io.Reader, to net.Conn, link peerLink) {
+	type chunk struct {
+		data []byte
+		due  time.Time
+	}
+	inFlight := make(chan chunk, 4096)
+	go func() {
+		defer close(inFlight)
 		for buffer := make([]byte, 32<<10); ; {
-			n, err := read(buffer)
-			c.mu.Lock()
-			for c.isolated == url || c.isolated == sender {
-				c.changed.Wait()
-			}
-			c.mu.Unlock()
-			if _, failed := to.Write(buffer[:n]); err != nil || failed != nil {
+			n, err := from.Read(buffer)
+			inFlight <- chunk{bytes.Clone(buffer[:n]), time.Now().Add(c.nextDelay(link))}
+			if err != nil {
 				return
 			}
 		}
+	}()
+
+	for next := range inFlight {
+		time.Sleep(time.Until(next.due))
+		c.awaitConnected(link)
+		if _, err := to.Write(next.data); err != nil {
+			_ = to.Close() // this ends the opposite direction, which then closes from
+		}
 	}
-	go pass(member.Read, conn)
-	pass(requests.Read, member)
+	_ = to.Close()
+}
+
+// nextDelay returns the delay for one more chunk on a link.
+func (c *etcdCluster) nextDelay(link peerLink) time.Duration {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.delays[link] > 0 {
+		c.delayedChunks[link]++
+	}
+	return c.delays[link]
+}
+
+// awaitConnected waits until neither end of a link is isolated.
+func (c *etcdCluster) awaitConnected(link peerLink) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for c.isolated == link.from || c.isolated == link.to {
+		if link.from != link.to { // only Raft's connections name their sender
+			c.heldChunks++
+		}
+		c.changed.Wait()
+	}
 }
 
 func (c *etcdCluster) setIsolated(url string) {
