@@ -124,7 +124,7 @@ func (c comparison) check(t *testing.T) {
 		table += text
 	}
 	if depth.Complete() {
-		checkTable(t, c, table)
+		checkTable(t, c.name, c.seeds, table)
 	}
 }
 
@@ -159,14 +159,14 @@ func (r comparisonRow) format(got float64, isLowerBound bool) string {
 		r.variant, s.name, fmt.Sprintf(s.format, r.reference), simulated, tolerance)
 }
 
-// checkTable checks the table that follows the comparison's command on the page.
-func checkTable(t *testing.T, c comparison, table string) {
+// checkTable checks the table that follows a scenario's command on the page.
+func checkTable(t *testing.T, name string, seeds int, table string) {
 	page, err := os.ReadFile(accuracyPage)
 	if err != nil {
 		t.Fatal(err)
 	}
 
-	command := fmt.Sprintf("/%s.scenario --seeds %d ", c.name, c.seeds)
+	command := fmt.Sprintf("/%s.scenario --seeds %d ", name, seeds)
 	before, rest, _ := strings.Cut(string(page), command)
 	between, rest, _ := strings.Cut(rest, "\n|")
 	_, after, found := strings.Cut(rest, "|\n\n")

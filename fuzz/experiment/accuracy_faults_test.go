@@ -1,0 +1,99 @@
+package experiment_test
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/castaway-kv/castaway/fuzz/experiment"
+	"github.com/castaway-kv/castaway/internal/depth"
+	"github.com/castaway-kv/castaway/raftsim/unit"
+)
+
+// faultComparison is a table of the accuracy page that sets a scenario's result beside that of a real etcd.
+type faultComparison struct {
+	name    string
+	seeds   int
+	measure experiment.Measure
+	// etcd has the result of BenchmarkScenario in tools/compat for each variant.
+	etcd map[string]etcdResult
+}
+
+// etcdResult summarizes etcd's runs, in milliseconds.
+type etcdResult struct {
+	median, lowest, highest float64
+	// agrees is set if the page claims that the simulator's median is within a factor of two.
+	agrees bool
+}
+
+var faultComparisons = []faultComparison{
+	{"leader-crash", 15, experiment.WriteGap, map[string]etcdResult{
+		"timeout 5 s":    {5000, 957, 5100, false},
+		"timeout 500 ms": {1600, 1100, 2100, true},
+	}},
+	{"leader-disk", 5, experiment.Latency, map[string]etcdResult{
+		"no fault":     {6.1, 4.3, 6.7, false},
+		"fsync 100 ms": {285, 284, 285, true},
+		"fsync 300 ms": {687, 681, 688, true},
+	}},
+	{"follower-disk", 5, experiment.Latency, map[string]etcdResult{
+		"clients at the leader":    {7.4, 7.1, 8.1, false},
+		"clients at that follower": {287, 287, 289, true},
+	}},
+	{"distant-follower", 5, experiment.Latency, map[string]etcdResult{
+		"clients at the leader":    {6.1, 4.1, 7.7, false},
+		"clients at that follower": {209, 205, 209, true},
+	}},
+	{"packet-loss", 5, experiment.TailLatency, map[string]etcdResult{
+		"no fault": {26, 24, 28, false},
+		"loss 1%":  {32, 24, 35, false},
+		"loss 5%":  {210, 200, 246, true},
+	}},
+	{"short-partition", 5, experiment.WriteGap, map[string]etcdResult{
+		"clients at the leader": {414, 400, 417, true},
+		"clients at a follower": {412, 405, 418, false},
+	}},
+}
+
+// TestAccuracyUnderFaults runs one seed of the variants that agree with etcd. With COMPLETE, it checks the whole tables.
+func TestAccuracyUnderFaults(t *testing.T) {
+	for _, c := range faultComparisons {
+		t.Run(c.name, c.check)
+	}
+}
+
+func (c faultComparison) check(t *testing.T) {
+	format := func(milliseconds float64) string {
+		return c.measure.Format(experiment.Value{Kind: experiment.Exact, N: int64(milliseconds * float64(unit.Millisecond))})
+	}
+
+	table := fmt.Sprintf("| `%v` | simulator | etcd | etcd's range | within a factor of two |\n|---|--:|--:|--:|---|\n", c.measure)
+	for _, v := range readVariants(t, c.name) {
+		etcd := c.etcd[v.Name]
+		if !etcd.agrees && !depth.Complete() {
+			continue
+		}
+
+		var runs []experiment.Run
+		for seed := range depth.Seeds(1, c.seeds) {
+			r := experiment.Execute(v.Scenario, seed+1)
+			if r.Failure != "" || r.MissedAction {
+				t.Fatalf("%s: the run has failed or missed an action: %+v", v.Name, r)
+			}
+			runs = append(runs, r)
+		}
+
+		got := experiment.Summarize(runs, c.measure).Median
+		ratio := float64(got.N) / float64(unit.Millisecond) / etcd.median
+		verdict := "**no**"
+		if got.Kind == experiment.Exact && ratio >= 0.5 && ratio <= 2 {
+			verdict = "yes"
+		} else if etcd.agrees {
+			t.Errorf("%s: %s is not within a factor of two of etcd's %s", v.Name, c.measure.Format(got), format(etcd.median))
+		}
+		table += fmt.Sprintf("| %s | %s | %s | %s to %s | %s |\n",
+			v.Name, c.measure.Format(got), format(etcd.median), format(etcd.lowest), format(etcd.highest), verdict)
+	}
+	if depth.Complete() {
+		checkTable(t, c.name, c.seeds, table)
+	}
+}
