@@ -162,9 +162,13 @@ func (w *World) sendToClient(member raft.ID, x scheduledEvent) {
 	c := &w.clients[x.client]
 	at := &c.connection(member).lastReplyArrival
 	latency := w.rng.Duration(c.nextKey(random.ResponseLatency, x.client), w.config.Network.Latency.Range)
-	*at = max(*at, w.departure(w.host(member))+latency)
+	departure := w.departure(w.host(member))
+	*at = max(*at, departure+latency)
 
 	x.from, x.sent = member, w.now
+	if x.kind == doWatchResponse {
+		x.sent = departure // the watches of a real client's stream are merged by this time, one latency later
+	}
 	w.queue.add(*at, x)
 }
 

@@ -215,7 +215,8 @@ func (in Inspector) InFlight() []MessageView {
 	var list []MessageView
 	for _, k := range w.queue.heap {
 		x := &w.queue.arena[k.slot()]
-		f := MessageView{From: x.from, To: x.member, Sent: x.sent, Arrives: k.at, Op: -1, Message: x.message}
+		sent := min(x.sent, w.now) // a watch response may still wait for an fsync
+		f := MessageView{From: x.from, To: x.member, Sent: sent, Arrives: k.at, Op: -1, Message: x.message}
 		switch x.kind {
 		case doDeliver:
 			f.ID = int64(x.number)

@@ -70,10 +70,13 @@ type watchStream struct {
 type position struct {
 	due      unit.Time
 	revision kv.Revision
+	// isProgress puts a progress notification behind the events of its revision.
+	isProgress bool
 }
 
 func (p position) after(q position) bool {
-	return cmp.Or(cmp.Compare(p.due, q.due), cmp.Compare(p.revision, q.revision)) > 0
+	order := cmp.Or(cmp.Compare(p.due, q.due), cmp.Compare(p.revision, q.revision))
+	return order > 0 || (order == 0 && p.isProgress && !q.isProgress)
 }
 
 func later(p, q position) position {
@@ -530,6 +533,7 @@ func (x *watcher) forward(p position, r watch.Response, next unit.Time) {
 		x.progressPending = false
 		x.progress = r.Revision
 	default:
+		p.revision, p.isProgress = r.Revision, true // all that a member sends during an fsync is due at the same time
 		x.send(p, r)
 	}
 	if len(r.Events) == 0 {

@@ -193,8 +193,8 @@ func genLink(t *rapid.T) *action.Link {
 			Range: unit.Range{Min: minLatency, Max: minLatency + unit.Time(rapid.Int64Range(0, 99).Draw(t, "more"))},
 		},
 		Drop: probability("drop"), Duplicate: probability("duplicate"), Reorder: probability("reorder"),
-PacketLoss: probability("packet-loss") % unit.Always,
-		Bandwidth: rapid.Int64Range(0, unit.MaxSize).Draw(t, "bandwidth"),
+		PacketLoss: probability("packet-loss") % unit.Always,
+		Bandwidth:  rapid.Int64Range(0, unit.MaxSize).Draw(t, "bandwidth"),
 	}
 }
 

@@ -207,7 +207,7 @@ export const narrativeTexts: Readonly<Record<string, NarrativeText>> = {
     violation: "One member never serves its clients again.",
     steps: [
       { title: "S3 appends three writes alone", text: "It is isolated, and still believes that it leads. S1 and S2 commit other entries, and take snapshots.", at: 130000000 },
-      { title: "S3 installs S1’s snapshot", text: "The snapshot ends at index 3, in term 2. S3 keeps its own entries of term 1 all the same.", at: 236000000 },
+      { title: "S3 installs S1’s snapshot", text: "The snapshot ends at index 3, in term 2. S3 keeps its own entries of term 1 all the same.", at: 237000000 },
       { title: "S3 is stuck", text: "It rejects entry 4, because its entry 3 has the wrong term. B’s read at S3 waits for entry 4, and times out.", at: 1200000000 },
     ],
     until: 1200000000,
