@@ -289,7 +289,13 @@ async function memory() {
 /** Measures each ready question of "Many runs". The first one includes loading the plot. */
 async function manyRuns() {
   const server = await servePlayground();
-  const results = { "Election timeouts": [], "3 or 5 members": [], PreVote: [], "CAS retries": [] };
+  const results = {
+    "Election timeouts": [],
+    "3 or 5 members": [],
+    PreVote: [],
+    "CAS retries": [],
+    "A slow disk": [],
+  };
   // A round takes half a minute.
   for (let i = 0; i < 3; i++) {
     const browser = await startBrowser();
