@@ -31,7 +31,9 @@ func loadScenario(t *testing.T, name string) fuzz.Case {
 
 // hasDisruptiveMember lists the bugs whose scenarios need not settle. They leave a removed member running without
 // stickiness, so that it can force elections forever (§6).
-var hasDisruptiveMember = map[string]bool{"single-change-2015": true, "voters-removed-first": true}
+var hasDisruptiveMember = map[string]bool{
+	"single-change-2015": true, "voters-removed-first": true, "snapshot-phantom-config": true,
+}
 
 // Each bug's scenario violates the documented property. Without the bug, the same run violates nothing and settles.
 func TestScenarios(t *testing.T) {
