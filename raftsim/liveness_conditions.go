@@ -55,6 +55,10 @@ func (w *World) deadlineExemption() string {
 	majority := w.connectedMajority(w.runningMembers())
 	needed := max(2*s.maxTransferTime, minHeartbeats*(timing.Heartbeat+w.maxDelay(majority)))
 	needed = max(needed, unit.Time(len(w.operator.changes))*operatorTimeout)
+	if w.config.RaftLimits.MaxUncommittedBytes > 0 {
+		// The leader may accept only one of the probes that the members forward together, each time they are repeated.
+		needed = max(needed, 2*unit.Time(len(majority))*timing.Election.Max)
+	}
 
 	hadLeader := t.hasQuorum && !s.isInSecondHalf(t.start) && w.host(t.leader).transferTo == 0
 	if !hadLeader {

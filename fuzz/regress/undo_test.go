@@ -139,6 +139,8 @@ var undos = map[string]undo{
 		replace("raftsim/check/invariants.go", "l.grantedAt > op.Called", never),
 		replace("raftsim/check/invariants.go", "l.longest = keepAlive{}", skip),
 		replace("raftsim/check/invariants.go", "v.lease(r.ID).exists = false", "OLD || INJECTED")),
+	"probes-displace-each-other": failsWith("Liveness: .* no write at",
+		replace("raftsim/liveness_conditions.go", "w.config.RaftLimits.MaxUncommittedBytes > 0", never)),
 	"ttl-after-restart": failsWith("Linearizability: .* lease timetolive",
 		replace("linearize/internal/spec/lease.go", "!s.observeTTL(r.ID, resp.Granted)",
 			"OLD || (INJECTED && resp.TTL > resp.Granted)")),
