@@ -38,13 +38,16 @@ func (w *World) hasLoad() bool {
 // observeBottlenecks records what limits the throughput of the leader and its connected members, if anything does.
 func (w *World) observeBottlenecks() {
 	c, s, t := &w.config, &w.settle, &w.settle.tenure
+	if !t.hasQuorum {
+		return
+	}
 	isCongested := func(from, to raft.ID) bool {
 		return w.network.Settings(from, to).Bandwidth > 0 && w.network.Backlog(w.now, from, to) > c.Timing.Heartbeat
 	}
 
 	for _, id := range t.connected {
 		switch {
-		case s.isCongested || !t.hasQuorum:
+		case s.isCongested: // keep that reason, because it excuses the most
 		case isCongested(t.leader, id) || isCongested(id, t.leader):
 			s.overload, s.isCongested = "messages queue up between the leader and "+raft.Name(id), true
 		case c.RaftLimits != (RaftLimits{}) || c.Options.StopAndWait || c.Batch < defaultBatch:
@@ -77,10 +80,11 @@ func (w *World) observeRequests() {
 		}
 	}
 
+	if !t.hasQuorum {
+		return
+	}
 	for _, id := range t.connected {
-		if t.hasQuorum {
-			s.maxTransferTime = max(s.maxTransferTime, transferSlack*w.network.Backlog(w.now, id, t.leader))
-		}
+		s.maxTransferTime = max(s.maxTransferTime, transferSlack*w.network.Backlog(w.now, id, t.leader))
 	}
 }
 

@@ -203,7 +203,8 @@ func (w *World) recordRequirementsMet(isOver, isStable bool) {
 	hadTrouble := s.relapse != "" || (s.deposed > 0 && !isStable)
 
 	switch {
-	case s.result != nil, hadTrouble && !isOver:
+	case s.result != nil: // the earlier result stands
+	case hadTrouble && !isOver: // only the time limit decides
 	case hadTrouble && s.isInSecondHalf(s.unmetAt):
 		const tooShort = "it has not been stable for long; use a longer settle"
 		w.failSettle(nil, cmp.Or(s.exemption, s.overloadExemption(), tooShort))

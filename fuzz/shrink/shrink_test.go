@@ -38,6 +38,7 @@ func editedRun(t *testing.T, bug string, seed uint64) (fuzz.Case, fuzz.Outcome) 
 		config.Clients[0].Workload = &workload.Register{Keys: 1, Prefix: "k"}
 		config.Schedule = []action.Scheduled{{Action: action.PauseClient{Client: "c1", For: 3 * unit.Second}}}
 	}
+	// With the defaults, the run of truncate-without-conflict shrinks only to 57 lines. The cause is not known.
 	config.Network.Reorder, config.Options.BlockingSync = unit.Always, false
 	c := fuzz.Case{Config: config, Length: 4 * unit.Second, Bug: bug}
 	injected := c.WithBugApplied()
