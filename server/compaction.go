@@ -95,11 +95,10 @@ func (c *compactor) runAndRelease(ctx context.Context, work func(context.Context
 	}
 }
 
-// close waits for the work of runAndRelease, which ends soon after the node has stopped.
-func (c *compactor) close() {
+// wait waits for the work of runAndRelease, which ends soon after the node has stopped.
+func (c *compactor) wait() {
 	c.busy <- struct{}{}
 	<-c.busy
-	c.log.Flush()
 }
 
 // oldestRetained returns the first revision that the node must keep.
@@ -291,13 +290,16 @@ func (n *Node) reclaimSpace(ctx context.Context, revision kv.Revision, w *write)
 		return err
 	}
 
-	isFull := false
-	n.locked(func() { isFull = !n.fitsDisk(w) })
-	if isFull {
+	fits := true
+	n.locked(func() { fits = n.fitsDisk(w) })
+	if !fits {
 		return kv.ErrNoSpace
 	}
 	return n.disarmNoSpace(ctx)
 }
+
+// smallestPut stands for the next write, when space is made before there is one.
+func smallestPut() *write { return &write{request: kv.PutRequest{Key: "k"}} }
 
 func (n *Node) noSpaceAlarms() []kv.MemberAlarm {
 	isOther := func(a kv.MemberAlarm) bool { return a.Alarm != kv.NoSpace }
@@ -344,8 +346,7 @@ func (n *Node) compactEvery(interval time.Duration, noteTime func()) {
 
 		// While the alarm fails the health checks, no write may come that would disarm it.
 		if len(n.noSpaceAlarms()) > 0 {
-			smallestWrite := write{request: kv.PutRequest{Key: "k"}}
-			_ = n.makeSpace(context.Background(), smallestWrite) // the next tick tries again
+			_ = n.makeSpace(context.Background(), *smallestPut()) // the next tick tries again
 		}
 	}
 }

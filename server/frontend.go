@@ -32,7 +32,7 @@ func (n internalNode) Intercept(i frontend.Interceptor) { n.interceptor.Store(&i
 func (n internalNode) Watch(ctx context.Context) frontend.WatchStream { return n.openStream(ctx) }
 
 func (n internalNode) ReclaimSpace(ctx context.Context) error {
-	return n.reclaimSpace(ctx, n.Status().Revision, &write{request: kv.AlarmRequest{}})
+	return n.reclaimSpace(ctx, n.Status().Revision, smallestPut())
 }
 
 func (n internalNode) State(context.Context) (state *machine.Machine, err error) {

@@ -245,6 +245,10 @@ type gatedStorage struct {
 	syncGate, snapshotGate chan struct{}
 }
 
+func newGatedStorage() *gatedStorage {
+	return &gatedStorage{syncGate: make(chan struct{}, 1), snapshotGate: make(chan struct{}, 1)}
+}
+
 func (s *gatedStorage) Sync() error {
 	s.syncGate <- struct{}{}
 	<-s.syncGate
@@ -259,7 +263,7 @@ func (s *gatedStorage) SaveSnapshot(save func(io.Writer) (string, error)) error 
 
 func openGated(t *testing.T, c Config) (*Node, *gatedStorage) {
 	t.Helper()
-	s := &gatedStorage{syncGate: make(chan struct{}, 1), snapshotGate: make(chan struct{}, 1)}
+	s := newGatedStorage()
 	c.open = func(string) (storage, error) { return s, nil }
 	return open(t, c), s
 }
@@ -409,8 +413,7 @@ func (d smallDisk) SaveSnapshot(save func(io.Writer) (string, error)) error {
 func awaitIdle(t *testing.T, n *Node) {
 	t.Helper()
 	if err := n.lockWhen(t.Context(), func() bool {
-		core := n.replica.Node()
-		return !n.snapshot.saving && n.snapshot.trimmed == core.Snapshot().Last.Index && n.replica.Applied() == core.Last().Index
+		return !n.mayFreeSpaceSoon() && n.replica.Applied() == n.replica.Node().Last().Index
 	}); err != nil {
 		t.Fatal(err)
 	}
@@ -472,6 +475,63 @@ func TestNoRoomOnDisk(t *testing.T) {
 			do(t, n, kv.AlarmRequest{Action: kv.DisarmAlarm, Member: n.Identity().Member, Alarm: kv.NoSpace})
 			put(t, n, "k", value)
 		})
+	}
+}
+
+// tightDisk has space for a put only while it has one copy of the store.
+type tightDisk struct {
+	*gatedStorage
+	hasTwoCopies atomic.Bool
+}
+
+func (d *tightDisk) Free() int64 {
+	if d.hasTwoCopies.Load() {
+		return minFreeToGrow - 1
+	}
+	return minFreeToGrow + 1<<20
+}
+
+func (d *tightDisk) SaveSnapshot(save func(io.Writer) (string, error)) error {
+	d.hasTwoCopies.Store(true)
+	return d.gatedStorage.SaveSnapshot(save)
+}
+
+func (d *tightDisk) RemoveSnapshots(string, ...string) error {
+	d.hasTwoCopies.Store(false)
+	return nil
+}
+
+// A snapshot takes the space of a put only for a while. The put waits, both for the snapshot and for its checkpoint.
+func TestPutWaitsForTheSpaceOfASnapshot(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		disk := &tightDisk{gatedStorage: newGatedStorage()}
+		n := open(t, Config{Compaction: Compaction{KeepAll: true}, open: func(string) (storage, error) { return disk, nil }})
+		put(t, n, "before", "")
+		disk.snapshotGate <- struct{}{}
+		disk.syncGate <- struct{}{}
+		n.locked(func() { n.step(replica.TakeSnapshot{}) })
+
+		var clients sync.WaitGroup
+		for i, gate := range []chan struct{}{disk.snapshotGate, disk.syncGate} {
+			synctest.Wait()
+			clients.Go(func() { put(t, n, fmt.Sprint("k", i), "") })
+			synctest.Wait()
+			<-gate
+		}
+
+		clients.Wait()
+		if count(t, n, "k") != 2 || len(n.Status().Alarms) > 0 {
+			t.Errorf("%d of 2 keys, and the alarms %v", count(t, n, "k"), n.Status().Alarms)
+		}
+	})
+}
+
+// A put that an alarm has refused must not raise it again, if it is disarmed before that put returns.
+func TestRefusedPutLeavesAlarmDisarmed(t *testing.T) {
+	n := open(t, Config{Compaction: Compaction{KeepAll: true}})
+	n.raiseNoSpace(t.Context(), smallestPut())
+	if alarms := n.Status().Alarms; len(alarms) > 0 {
+		t.Errorf("a put that fits has raised %v", alarms)
 	}
 }
 

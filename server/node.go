@@ -71,8 +71,10 @@ type Node struct {
 	// progress, unless it is nil, is closed when a caller of lockWhen may be able to continue.
 	progress chan struct{}
 
-	// freeBytes is the free space on the disk when it was last measured.
+	// freeBytes is the free space on the disk when it was last measured. measuring keeps an older measurement from
+	// replacing a newer one.
 	freeBytes atomic.Int64
+	measuring sync.Mutex
 	// idleTimers holds stopped timers for the timeouts of requests. A new one for each put would be a fifth of its
 	// garbage.
 	idleTimers sync.Pool
@@ -207,6 +209,7 @@ func (n *Node) openReplica(log files.Log) error {
 	if err := n.storage.Trim(report.CRCs.First() + 1); err != nil {
 		return err
 	}
+	n.snapshot.trimmed = r.Node().Snapshot().Last.Index
 	// A crash can leave a snapshot that the log does not refer to. If it was being imported, a repair must not use it.
 	return removeSnapshotsUpTo(n.storage, report.Last, n.snapshotNames()...)
 }
@@ -293,14 +296,15 @@ func (n *Node) fail(err error) {
 	})
 }
 
-// Close stops the node and releases its directory. Acknowledged writes are already on disk. It returns the first
-// error since Open. As with a file, a second call may return an error too.
+// Close stops the node and releases its directory. Acknowledged writes are already on disk, but it waits until old
+// files are deleted. It returns the first error since Open. As with a file, a second call may return an error too.
 func (n *Node) Close() error {
 	n.mu.Lock() // no step starts a worker after this
 	n.fail(nil)
 	n.mu.Unlock()
 	n.workers.Wait()
-	n.compactor.close()
+	n.compactor.wait()
+	n.compactor.log.Flush()
 
 	err := n.err
 	if err == nil {

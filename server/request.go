@@ -231,13 +231,14 @@ func (n *Node) admit(ctx context.Context, caller auth.Caller, w *write) error {
 	return refusal
 }
 
-// raiseNoSpace raises the alarm NoSpace, unless it is raised already, or its log entry does not fit.
+// raiseNoSpace raises the alarm NoSpace, unless it is raised already, or its log entry does not fit. Nor does it if the
+// refused write fits: then its reason was an alarm, which somebody has disarmed since.
 func (n *Node) raiseNoSpace(ctx context.Context, refused *write) {
 	// An alarm shows only once it is applied. Wait for the previous one, or each refused write would log another.
 	if n.lockWhen(ctx, func() bool { return n.replica.Applied() >= n.snapshot.alarmIndex }) != nil {
 		return
 	}
-	if len(n.noSpaceAlarms()) > 0 || !n.hasSpace(&write{request: n.noSpaceAlarm()}) {
+	if len(n.noSpaceAlarms()) > 0 || n.hasSpace(refused) || !n.hasSpace(&write{request: n.noSpaceAlarm()}) {
 		n.mu.Unlock()
 		return
 	}
@@ -303,8 +304,8 @@ func (n *Node) hasCapacity(w *write) bool {
 		return false // these are upper estimates, so only applying the writes ahead shows whether w fits
 	case w.growth > 0 && n.replica.Applied() < n.snapshot.alarmIndex:
 		return false // behind the alarm, it would enter the log only to fail
-	case n.snapshot.hasObsoleteFiles() && !n.fitsDisk(w):
-		return false // the space is about to be freed
+	case n.mayFreeSpaceSoon() && !n.fitsDisk(w):
+		return false // only the end of the snapshot shows whether w fits
 	}
 	return len(n.waiting) < maxWaitingForWrite && n.snapshot.imported == nil
 }

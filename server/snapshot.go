@@ -42,9 +42,8 @@ type snapshotState struct {
 	unappliedBytes int64
 	// replayCost counts the keys that the comparisons and deletions since the last snapshot visit.
 	replayCost int64
-	// saved is the index of the newest snapshot that the node has written, and trimmed that of the newest whose
-	// predecessors and log records have been deleted.
-	saved, trimmed raft.Index
+	// trimmed is the index of the newest snapshot whose predecessors and log records have been deleted.
+	trimmed raft.Index
 	// trims holds the deletions that are due. The first is in progress.
 	trims []trimJob
 	// aborted counts the snapshots for which there was no space.
@@ -68,9 +67,15 @@ func (s *snapshotState) isIdle() bool { return !s.saving && s.imported == nil }
 
 func (s *snapshotState) isTrimming() bool { return len(s.trims) > 0 }
 
-// hasObsoleteFiles reports whether space is about to be freed. A trim begins only when the checkpoint after a snapshot
-// is synced, and the disk is at its fullest in between.
-func (s *snapshotState) hasObsoleteFiles() bool { return s.trimmed < s.saved || s.isTrimming() }
+// hasObsoleteFiles reports whether the files that the newest snapshot replaces are still on the disk. That includes the
+// time before their trim, which begins only when the checkpoint after the snapshot is synced.
+func (n *Node) hasObsoleteFiles() bool {
+	return n.snapshot.trimmed < n.replica.Node().Snapshot().Last.Index || n.snapshot.isTrimming()
+}
+
+// mayFreeSpaceSoon reports whether a snapshot is between its first byte and the deletion of the files that it replaces.
+// The disk is at its fullest then. If the snapshot is given up, its own file is deleted instead.
+func (n *Node) mayFreeSpaceSoon() bool { return n.snapshot.saving || n.hasObsoleteFiles() }
 
 // noSpaceAlarm returns the request that raises this member's NoSpace alarm.
 func (n *Node) noSpaceAlarm() kv.Request {
@@ -80,8 +85,11 @@ func (n *Node) noSpaceAlarm() kv.Request {
 // measureFreeSpace updates n.freeBytes, and tells the replica if the disk has become full or no longer is. The caller
 // must not hold n.mu.
 func (n *Node) measureFreeSpace() {
+	n.measuring.Lock()
 	free := n.storage.Free()
 	before := n.freeBytes.Swap(free)
+	n.measuring.Unlock()
+
 	if wasFull, isFull := before < minFreeToShrink, free < minFreeToShrink; wasFull != isFull {
 		n.locked(func() { n.step(replica.DiskSpace{Full: n.isDiskFull()}) })
 		if isFull {
@@ -102,7 +110,7 @@ func (n *Node) isDiskSmall() bool {
 }
 
 // needsTrimmedSpace reports whether the next snapshot should wait until the old files are deleted.
-func (n *Node) needsTrimmedSpace() bool { return n.snapshot.hasObsoleteFiles() && n.isDiskSmall() }
+func (n *Node) needsTrimmedSpace() bool { return n.hasObsoleteFiles() && n.isDiskSmall() }
 
 // hasSpace reports whether the quota and the disk have space for w.
 func (n *Node) hasSpace(w *write) bool { return n.fitsDisk(w) && n.fitsQuota(w.growth) }
@@ -251,7 +259,7 @@ func (n *Node) endSnapshot(taken *raft.Snapshot, err error) {
 
 	switch {
 	case err == nil:
-		n.snapshot.size, n.snapshot.saved = int64(taken.Size), taken.Last.Index
+		n.snapshot.size = int64(taken.Size)
 		n.step(replica.SnapshotSaved{Index: taken.Last.Index, Size: taken.Size, Checksum: taken.Checksum})
 	case lacksSpace(err):
 		n.snapshot.aborted++
