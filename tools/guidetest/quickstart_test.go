@@ -25,10 +25,11 @@ func TestQuickstart(t *testing.T) {
 		user.env = append(user.env, "CASTAWAY_SEEDS=5")
 	}
 
-	goFile, sessions := filepath.Join(user.dir, "color_test.go"), 0
+	goFile := filepath.Join(user.dir, "color_test.go")
+	sessions := 0
 	for _, match := range fencedBlock.FindAllStringSubmatch(read(t, "docs/quickstart.md"), -1) {
 		switch language, block := match[1], match[2]; {
-		case block == "castaway play\n":
+		case block == "castaway play\n": // see docs.spec.mjs
 		case language == "sh":
 			user.succeed(t, block)
 		case language == "console":
@@ -39,10 +40,7 @@ func TestQuickstart(t *testing.T) {
 		case language == "go":
 			write(t, goFile, block)
 		case language == "diff":
-			code, err := os.ReadFile(goFile)
-			must(t, err)
-			before, after, _ := strings.Cut(strings.TrimPrefix(block, "-"), "\n+")
-			write(t, goFile, strings.Replace(string(code), before+"\n", after, 1))
+			applyDiff(t, goFile, block)
 		default:
 			t.Errorf("nothing tests this block:\n%s", block)
 		}
@@ -50,6 +48,19 @@ func TestQuickstart(t *testing.T) {
 	if sessions == 0 {
 		t.Error("the page shows no output")
 	}
+}
+
+// applyDiff replaces one line of a file. diff has the old line after a minus sign, and then the new one after a plus.
+func applyDiff(t *testing.T, path, diff string) {
+	t.Helper()
+	code, err := os.ReadFile(path)
+	must(t, err)
+
+	before, after, _ := strings.Cut(strings.TrimPrefix(diff, "-"), "\n+")
+	if !strings.Contains(string(code), before+"\n") {
+		t.Fatalf("%s has no line %q", path, before)
+	}
+	write(t, path, strings.Replace(string(code), before+"\n", after, 1))
 }
 
 // checkSession runs the lines of a block that begin with "$ ". The others are their output, in which a line with "…"

@@ -9,7 +9,7 @@ export interface Subpage {
   title: string;
   description: string;
   /** What the search of the documentation finds it by, besides the description. Titles rarely name the topic. */
-  summary: { topic: string; text: string };
+  search: { topic: string; text: string };
   /** The content to show until the engine has loaded. */
   html: string;
 }

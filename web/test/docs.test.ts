@@ -14,8 +14,8 @@ test("headings have GitHub's anchors, images have a size, and HTML is text", () 
   expect(html).toContain("&lt;b>");
 });
 
-test("the navigation has each page of the index once", () => {
-  const index = "# Docs\nSee [news](n) and [this](a).\n## Learn\n- [A](a): like [B](b)\n## Prose\n[C](c)";
+test("the navigation has the index's opening links, and the first link of each list item", () => {
+  const index = "# Docs\nSee [news](n).\n## Learn\n- [A](a): like [B](b)\n## Prose\n[C](c)";
   const groups = readNavigation(index, resolver).map(({ title, links }) => [
     title,
     ...links.map((l) => l.title),
@@ -66,6 +66,14 @@ test.each([
   expect(results[0]?.excerpt.match(results[0].pattern)?.[0]).toBe(marked);
 });
 
+test("guides rank above references, and those above internals", () => {
+  const kinds = ["internals", "reference", "guide"] as const;
+  const searchKinds = createSearch(
+    kinds.map((kind) => ({ kind, url: kind, text: "A lease.", page: "", heading: "" })),
+  );
+  expect(searchKinds("lease").map(({ url }) => url)).toEqual(kinds.toReversed());
+});
+
 const searchSite = createSearch(
   JSON.parse(readFileSync(new URL("../dist/docs/search.json", import.meta.url), "utf8")),
 );
@@ -79,6 +87,8 @@ test.each([
   ["qourum", "docs/concepts.html#quorum"],
   ["how do I reproduce a failure", "docs/concepts.html#seed"],
   ["distributed lock", "docs/concepts.html#lease"],
+  ["python", "docs/test/any-language.html"],
+  ["back up", "docs/serve/serve.html"],
   ["add a member", "lessons/11-"],
   ["ABA problem", "lessons/cas-2-"],
   ["vote not persisted", "bugs/vote-not-persisted.html"],

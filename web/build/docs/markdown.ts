@@ -68,7 +68,7 @@ const isListOfPages = (block: Token) =>
 
 /**
  * Reads the navigation from the index page. A `##` heading starts a group, which has the first link of each list item.
- * Before the first such heading, the links of paragraphs count too, unless a list has them.
+ * Before the first such heading, the links of paragraphs count too.
  */
 export function readNavigation(source: string, resolver: Resolver): NavSection[] {
   const linksIn = (tokens: Token[]): NavSection["links"] =>
@@ -89,14 +89,9 @@ export function readNavigation(source: string, resolver: Resolver): NavSection[]
     else if (group === opening) group.links.push(...linksIn([block]));
   }
 
-  // A page has one place, the last in which it is listed.
   const all = [opening, ...groups];
-  const places = new Map(all.flatMap(({ links }) => links.map((link) => [link.url, link])));
-  for (const group of all) {
-    group.links = group.links.filter(
-      (link) => places.get(link.url) === link && /^\.\/docs\/[^#]*$/.test(link.url),
-    );
-  }
+  const isDocsPage = (url: string) => /^\.\/docs\/[^#]*$/.test(url);
+  for (const group of all) group.links = group.links.filter(({ url }) => isDocsPage(url));
   for (const link of opening.links) link.title = link.title.replace(/^./, (letter) => letter.toUpperCase());
   return all.filter(({ links }) => links.length > 0);
 }

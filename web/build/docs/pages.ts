@@ -48,7 +48,7 @@ export function renderDocs() {
     }
     const page = { ...renderPath(path, wanted), url: urlOf(path) };
     pages.push(page);
-    if (isGuide(path)) searchEntries.push(...searchEntriesOf(page, searchKindOf(path)));
+    if (isGuide(path)) searchEntries.push(...sectionEntries(page, searchKindOf(path)));
   }
 
   const navigation = readNavigation(read("docs/README.md"), resolverIn("docs", wanted));
@@ -129,7 +129,7 @@ function searchKindOf(path: string): SearchKind {
   return /^(docs\/reference\/|CHANGELOG|SECURITY)/.test(path) ? "reference" : "guide";
 }
 
-function searchEntriesOf({ url, title, sections }: DocsPage, kind: SearchKind): SearchEntry[] {
+function sectionEntries({ url, title, sections }: DocsPage, kind: SearchKind): SearchEntry[] {
   return sections.map(({ id, depth, heading, text }) => ({
     kind,
     url: depth > 1 ? `${url}#${id}` : url,

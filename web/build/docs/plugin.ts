@@ -29,19 +29,19 @@ export function emitDocs(): Plugin {
         emit(page.url, fillPage(template, { ...page, html: prerenderDocs(page, navigation) }, root));
       }
       for (const [url, bytes] of images) emit(url, bytes);
-      emit("docs/search.json", JSON.stringify([...searchEntries, ...subpages().map(searchEntryOf)]));
+      emit("docs/search.json", JSON.stringify([...searchEntries, ...subpages().map(subpageEntry)]));
     },
   };
 }
 
-function searchEntryOf({ page, name, title, description, summary }: Subpage): SearchEntry {
+function subpageEntry({ page, name, title, description, search }: Subpage): SearchEntry {
   const isBug = page === "bugs";
   return {
     kind: isBug ? "bug" : "lesson",
     url: `./${page}/${name}.html`,
     page: isBug ? "Known bug" : "Lesson",
-    heading: summary.topic ? `${title}: ${summary.topic}` : title,
-    text: `${description} ${summary.text}`,
+    heading: search.topic ? `${title}: ${search.topic}` : title,
+    text: `${description} ${search.text}`,
   };
 }
 

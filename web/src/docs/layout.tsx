@@ -5,9 +5,7 @@ import type { DocsPage, Link, NavSection, Section } from "./types";
 export function DocsLayout({ page, navigation }: { page: DocsPage; navigation: NavSection[] }) {
   const links = navigation.flatMap((group) => group.links);
   const position = links.findIndex((link) => link.url === page.url);
-  // A page that is not listed, such as a decision, belongs to the index of its folder.
-  const current =
-    links[position] ?? links.find((link) => link.url === page.url.replace(/[^/]*$/, "index.html"));
+  const current = links[position] ?? findFolderLink(links, page.url);
   const group = navigation.find((g) => current && g.links.includes(current));
   const headings = page.sections.filter(({ depth }) => depth === 2 || depth === 3);
 
@@ -44,6 +42,13 @@ export function DocsLayout({ page, navigation }: { page: DocsPage; navigation: N
       </div>
     </>
   );
+}
+
+/** Returns the link that stands for a page that is not listed: the index of its folder in docs, or another page there. */
+function findFolderLink(links: Link[], url: string): Link | undefined {
+  const folder = `${url.split("/", 3).join("/")}/`;
+  const inFolder = links.filter((link) => link.url.startsWith(folder));
+  return inFolder.find((link) => link.url === `${folder}index.html`) ?? inFolder[0];
 }
 
 function Sidebar({ navigation, current }: { navigation: NavSection[]; current: Link | undefined }) {

@@ -14,13 +14,13 @@ const excerptLength = 170;
 
 /** A flag keeps its dashes, so that --without does not find each "without". */
 const flag = /(?<![\w-])--?[a-z](?:[\w.-]*\w)?/giu;
-const word = /[\p{L}\p{N}]+/gu;
-const flagOrWord = new RegExp(`${flag.source}|${word.source}`, "giu");
+const plainWord = /[\p{L}\p{N}]+/gu;
+const flagOrWord = new RegExp(`${flag.source}|${plainWord.source}`, "giu");
 
 /** Returns the words of a text, its flags, and the ends of its names: WithRequireLeader also gives RequireLeader. */
 function tokenize(text: string): string[] {
   const nameEnds = Array.from(text.matchAll(/[a-z](?=([A-Z]\w+))/g), ([, end = ""]) => end);
-  return [...(text.match(word) ?? []), ...(text.match(flag) ?? []), ...nameEnds];
+  return [...(text.match(plainWord) ?? []), ...(text.match(flag) ?? []), ...nameEnds];
 }
 
 /** The words of a question that say nothing about its topic. */
@@ -40,7 +40,7 @@ function splitQuery(query: string): string[] {
 /** Drops an ending. Terms match as prefixes, so "expires" then finds "expire", "expired" and "expiry". */
 const stem = (term: string) => term.toLowerCase().replace(/(?<=\w{4})(ing|ed|es|e)$|(?<=\w\w[^s])s$/, "");
 
-/** Someone who searches more often needs an explanation than a table of options, or a contributor's notes. */
+/** A reader usually wants an explanation, not a table of options or a contributor's notes. */
 const kindWeights: Record<SearchKind, number> = {
   introduction: 1.5,
   guide: 1,
@@ -50,26 +50,31 @@ const kindWeights: Record<SearchKind, number> = {
   internals: 0.25,
 };
 
+/** The factor for a section that contains the whole query, word for word. */
+const phraseBoost = 3;
+
 /** Indexes the sections of the documentation, the lessons and the known bugs. */
 export function createSearch(entries: SearchEntry[]): Search {
   const index = new MiniSearch({ fields: ["page", "heading", "text"], tokenize, processTerm: stem });
   index.addAll(entries.map((entry, id) => ({ ...entry, id })));
-  const texts = entries.map(({ heading, text }) => `${heading} ${text}`.toLowerCase());
+  const lowercaseTexts = entries.map(({ heading, text }) => `${heading} ${text}`.toLowerCase());
   const matches = (term: string, fuzzy: number) =>
     index.search(term, { prefix: true, fuzzy, tokenize: () => [term] }).length > 0;
   /** Returns how many typing errors a term must have: the fewest with which it is a word of the index. */
-  const countErrors = (term: string) => [0, 1, 2].find((n) => n < term.length / 2 && matches(term, n)) ?? 0;
+  const minTypos = (term: string) => [0, 1, 2].find((n) => n < term.length / 2 && matches(term, n)) ?? 0;
 
   return (query) => {
     const phrase = query.trim().toLowerCase();
+    const isSingleWord = splitQuery(query).length === 1;
     const hits = index.search(query, {
       tokenize: splitQuery,
-      prefix: (term) => term.length > 3 || splitQuery(query).length === 1,
-      fuzzy: countErrors,
+      prefix: (term) => term.length > 3 || isSingleWord,
+      fuzzy: minTypos,
       weights: { prefix: 0.15, fuzzy: 0.45 }, // so that CAS comes before "cases"
       boost: { heading: 3, page: 1.5 },
       boostDocument: (id) =>
-        kindWeights[(entries[id] as SearchEntry).kind] * (texts[id]?.includes(phrase) ? 3 : 1),
+        kindWeights[(entries[id] as SearchEntry).kind] *
+        (lowercaseTexts[id]?.includes(phrase) ? phraseBoost : 1),
     });
 
     // Any word is enough for a match, but a section with all of them should beat one that repeats a single word.

@@ -39,7 +39,7 @@ function checkerSubpage(): Subpage {
     name,
     title,
     description: objective,
-    summary: { topic: ruleName, text: rule },
+    search: { topic: ruleName, text: rule },
     html: renderToString(<CheckerLesson />),
   };
 }
@@ -59,7 +59,7 @@ function bugSubpages(): Subpage[] {
       name,
       title,
       description: `${violation} ${plainText(page.intro)}`,
-      summary: {
+      search: {
         topic: name,
         text: `Wrong: ${plainText(page.wrong.rule)} Right: ${plainText(page.right.rule)}`,
       },
@@ -83,7 +83,7 @@ function lessonSubpage(text: LessonText): Subpage {
     name: text.name,
     title: text.title,
     description: text.objective,
-    summary: { topic, text: [text.rule, ...paragraphs].join(" ") },
+    search: { topic, text: [text.rule, ...paragraphs].join(" ") },
     html: renderToString(<RaftLesson text={text} page={page} />),
   };
 }
@@ -102,7 +102,7 @@ function taskSubpage({ name, title, objective }: TaskEntry): Subpage {
     name,
     title,
     description: objective || String(page.text.about?.[0]).replaceAll("`", ""),
-    summary: { topic: invents, text: [keep?.text, ...passed].join(" ").replace(/[`*]/g, "") },
+    search: { topic: invents, text: [keep?.text, ...passed].join(" ").replace(/[`*]/g, "") },
     html: renderToString(<TaskPage name={name} page={page} />),
   };
 }
