@@ -42,7 +42,7 @@ type v2Pair struct {
 	t            *rapid.T
 	ours, theirs v2Server
 	index        int
-	// replaced are the keys that a set has overwritten. Their createdIndex differs; see docs/serve/v2.md.
+	// replaced are the keys that a set has overwritten. Their createdIndex differs; see docs/reference/v2.md.
 	replaced map[string]bool
 	outcomes map[string]int
 }

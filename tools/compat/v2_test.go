@@ -109,7 +109,7 @@ func (s v2Server) replay(t *testing.T, file, prelude string, isReference bool) {
 }
 
 func TestV2Page(t *testing.T) {
-	onPort(t, startCastaway(t, "--enable-v2")).replay(t, "../../docs/serve/v2.md", "", true)
+	onPort(t, startCastaway(t, "--enable-v2")).replay(t, "../../docs/reference/v2.md", "", true)
 }
 
 func TestV2Transcript(t *testing.T) {

@@ -1,4 +1,4 @@
-// Package apiv2 serves etcd's v2 API on the keys and leases of v3. docs/serve/v2.md lists what differs from etcd.
+// Package apiv2 serves etcd's v2 API on the keys and leases of v3. docs/reference/v2.md lists what differs from etcd.
 //
 //	v2                      v3
 //	index                   revision

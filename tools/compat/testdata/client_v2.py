@@ -20,7 +20,7 @@ def at_once(n, work):
 
 
 def acquire(client, key, ttl):
-    """The lock of docs/serve/v2.md. Returns the fencing token."""
+    """The lock of docs/reference/v2.md. Returns the fencing token."""
     while True:
         try:
             return client.write(key, "taken", prevExist=False, ttl=ttl).createdIndex
