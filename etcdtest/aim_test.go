@@ -212,8 +212,8 @@ func init() {
 			test: formerLeader, options: options{etcdtest.AimedRuns(0), etcdtest.Seeds(12)}, fails: true, slow: true,
 			want: []string{"program-pause: c.: put state .* is held"},
 		},
-		"only-after-edit": {test: formerLeader, options: options{pausesLeader}, flags: []string{"-edited"}, fails: true, want: []string{"has written"}},
-		"only-after-exit": {test: formerLeader, options: options{pausesLeader}, flags: []string{"-exits"}, fails: true, want: []string{"has written"}},
+		"only-after-edit": {test: formerLeader, options: options{pausesLeader}, flags: []string{"-edited"}, fails: true, slow: true, want: []string{"has written"}},
+		"only-after-exit": {test: formerLeader, options: options{pausesLeader}, flags: []string{"-exits"}, fails: true, slow: true, want: []string{"has written"}},
 		"only-a-kind": {
 			test: formerLeader, options: options{etcdtest.Only(etcdtest.Fault{Kind: faults.ProgramPause}), etcdtest.Seeds(12)},
 			fails: true, slow: true, want: []string{"has written"},
@@ -230,14 +230,14 @@ func init() {
 			fails: true, want: []string{`expected one of .*"write".* found "put"`},
 		},
 		"seed-becomes-site": {
-			test: func(t *testing.T, cluster *etcdtest.Cluster) { putForAMinute(t, cluster, t.Fail) }, fails: true,
+			test: func(t *testing.T, cluster *etcdtest.Cluster) { putForAMinute(t, cluster, t.Fail) }, fails: true, slow: true,
 			options: options{only(faults.LostResponse)}, flags: []string{"-castaway.seed=0"}, want: []string{`faults.LostResponse, At: "write"`},
 		},
 		"seed-becomes-kind": {
-			test: func(t *testing.T, cluster *etcdtest.Cluster) { putForAMinute(t, cluster, t.Fail) }, fails: true,
+			test: func(t *testing.T, cluster *etcdtest.Cluster) { putForAMinute(t, cluster, t.Fail) }, fails: true, slow: true,
 			options: options{only(faults.QuorumLoss)}, want: []string{`Fault.Kind: faults.QuorumLoss}`},
 		},
-		"periodic": {test: periodicClaim, options: options{only(faults.LostResponse)}, fails: true, want: []string{`no response to txn run/\*`}},
+		"periodic": {test: periodicClaim, options: options{only(faults.LostResponse)}, fails: true, slow: true, want: []string{`no response to txn run/\*`}},
 		"periodic-fixed": {
 			test: periodicClaim, flags: []string{"-fixed"}, slow: true,
 			want: []string{"Never hit: get report .* only after the end", "warning: Not every run .*also fails without faults.*aim_test.go", `ok +NO +txn run/\*`},
@@ -248,7 +248,7 @@ func init() {
 		},
 		"gives-up-on-purpose": {test: givesUp, options: options{etcdtest.Without(faults.LongOutage)}},
 		"second-fault": {
-			test: registerAgain(3), options: options{only(faults.LeaseOutage, faults.LostRequest)}, fails: true,
+			test: registerAgain(3), options: options{only(faults.LeaseOutage, faults.LostRequest)}, fails: true, slow: true,
 			want: []string{`-castaway.only=lease-outage:\w+:\w+,lost-request:write:registerAgain`},
 		},
 		"short-pause": {
@@ -290,7 +290,7 @@ func init() {
 			},
 		},
 		"slow-standby":  {test: slowStandby(80 * time.Second), options: options{pausesWrites}, fails: true, want: []string{"overwritten"}},
-		"early-standby": {test: slowStandby(10*time.Second, 80*time.Second), options: options{pausesWrites}, fails: true, want: []string{"overwritten"}},
+		"early-standby": {test: slowStandby(10*time.Second, 80*time.Second), options: options{pausesWrites}, fails: true, slow: true, want: []string{"overwritten"}},
 		"short-pause-on-request": {
 			test: slowStandby(80 * time.Second), options: options{pausesWrites, etcdtest.Without(faults.LongOutage)},
 		},

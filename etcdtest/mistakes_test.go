@@ -218,6 +218,9 @@ func TestRightVersionsPass(t *testing.T) {
 			continue // the right version is that of another mistake
 		}
 		t.Run(m.name, func(t *testing.T) {
+			if m.name == "write after an hour" {
+				depth.SkipIfShort(t, "each aimed run simulates an hour")
+			}
 			etcdtest.Run(t, func(t *testing.T, cluster *etcdtest.Cluster) {
 				if err := m.run(trial{t, cluster, false}); err != nil {
 					t.Error(err)

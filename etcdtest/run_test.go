@@ -256,7 +256,7 @@ var subjects = map[string]subject{
 		_ = put(t, cluster.Client())
 	}},
 	"stalls-after-violation": {
-		fails: true, want: []string{"seed 0:\n.*touched with token 1"},
+		fails: true, slow: true, want: []string{"seed 0:\n.*touched with token 1"},
 		test: func(t *testing.T, cluster *etcdtest.Cluster) {
 			cluster.Lock("ledger").Touch(2)
 			if time.Now().Year() == 2036 { // only in virtual time
@@ -500,7 +500,7 @@ var subjects = map[string]subject{
 		},
 	},
 	"two-causes": {
-		fails: true, options: []etcdtest.Option{only(faults.LostRequest, faults.LostResponse)},
+		fails: true, slow: true, options: []etcdtest.Option{only(faults.LostRequest, faults.LostResponse)},
 		want: []string{"Failure 1 of 1", "also fails with other kinds", "lost-request: ", "lost-response: "},
 		test: func(t *testing.T, cluster *etcdtest.Cluster) { putForAMinute(t, cluster, t.Fail) },
 	},
@@ -553,7 +553,7 @@ var subjects = map[string]subject{
 	}},
 	// Without faults it fails too, but elsewhere, so shrinking must keep the outage.
 	"fails-in-two-ways": {
-		fails: true, options: []etcdtest.Option{etcdtest.Seeds(10), only(faults.LeaseOutage)},
+		fails: true, slow: true, options: []etcdtest.Option{etcdtest.Seeds(10), only(faults.LeaseOutage)},
 		want: []string{"not registered", "lease-outage: ", `lease c1 expires`},
 		test: func(t *testing.T, cluster *etcdtest.Cluster) {
 			session, err := concurrency.NewSession(cluster.Client(), concurrency.WithTTL(5))

@@ -63,7 +63,7 @@ func TestReplacedRules(t *testing.T) {
 			// to win an election, which can take over 1,000, and each change of the simulator shuffles the runs.
 			// To save time, its search begins at the seed that last found it.
 			const seeds = 2000
-			first := map[string]uint64{"the longer log is up to date": 1230}[test.name]
+			first := map[string]uint64{"the longer log is up to date": 2283}[test.name]
 			for seed := first; seed < first+seeds; seed++ {
 				c := generate.CrashConfig(mix.NewSource(seed))
 				test.change(&c.Rules.Raft)
