@@ -102,7 +102,7 @@ func TestWrongQuorumRule(t *testing.T) {
 		t.Errorf("%v; want %s", r.Expectations[0], want)
 	}
 	if lines := strings.Split(r.String(), "\n"); !strings.HasPrefix(lines[len(lines)-3], "verdict: violation (") ||
-		!strings.HasPrefix(lines[len(lines)-4], r.ViolatedProperty()+" means: ") {
+		!strings.HasPrefix(lines[len(lines)-4], r.ViolatedProperty()+" means: ") || !strings.Contains(r.String(), "has ended the run") {
 		t.Errorf("the report is\n%v", r)
 	}
 }

@@ -30,6 +30,9 @@ func (r *Result) String() string {
 	for _, g := range r.Goals {
 		fmt.Fprintf(&text, "%v\n", g)
 	}
+	if r.World.HasEnded() && len(r.Expectations) > 0 {
+		text.WriteString("the violation has ended the run, so the expectations don't cover what would have followed\n")
+	}
 	for _, e := range r.Expectations {
 		fmt.Fprintf(&text, "%v\n", e)
 	}
