@@ -79,7 +79,7 @@ func (s shell) checkSession(t *testing.T, block string) {
 	}
 
 	out, err := s.run(t, script)
-	wantsFailure := strings.Contains(strings.ToLower(block), "fails:")
+	wantsFailure := strings.Contains(block, "fails:") || strings.Contains(block, "violation")
 	if !regexp.MustCompile("^"+pattern+"$").MatchString(out) || (err != nil) != wantsFailure {
 		t.Errorf("the page shows:\n%s\nbut the error is %v, and the output:\n%s", block, err, out)
 	}

@@ -108,6 +108,7 @@ function plainText(tokens: Token[]): string {
         return token.rows
           .flat()
           .map((cell) => plainText(cell.tokens))
+          .filter((text) => text !== "")
           .join(" · ");
       default:
         if ("tokens" in token && token.tokens) return plainText(token.tokens);
