@@ -226,8 +226,8 @@ func TestMistakes(t *testing.T) {
 					goruntime.SkipIfUnknown(t)
 				}
 				flags := []string{"-test.run=^TestRaft$/^" + style.name + "$", "-mistake=" + string(known.Mistake)}
-				shrink := "-castaway.shrink-for=0" // it takes far longer than the search, so one style per mistake is enough
-				if depth.Complete() && !isRepetition {
+				shrink := "-castaway.shrink-for=0" // it takes far longer than the search
+				if depth.Complete() {
 					shrink = "-castaway.shrink-for=20m" // to the end, so that the report is the same on a slow machine
 				}
 
