@@ -232,10 +232,17 @@ func (n *Node) admit(ctx context.Context, caller auth.Caller, w *write) error {
 }
 
 // raiseNoSpace raises the alarm NoSpace, unless it is raised already, or its log entry does not fit. Nor does it if the
-// refused write fits: then its reason was an alarm, which somebody has disarmed since.
+// refused write fits by now, because somebody has freed space or has disarmed the alarm that refused it.
 func (n *Node) raiseNoSpace(ctx context.Context, refused *write) {
-	// An alarm shows only once it is applied. Wait for the previous one, or each refused write would log another.
-	if n.lockWhen(ctx, func() bool { return n.replica.Applied() >= n.snapshot.alarmIndex }) != nil {
+	canDecide := func() bool {
+		// An alarm shows only once it is applied. Wait for the previous one, or each refused write would log another.
+		if n.replica.Applied() < n.snapshot.alarmIndex {
+			return false
+		}
+		// A snapshot takes space only for a while, which is no reason for a new alarm.
+		return len(n.noSpaceAlarms()) > 0 || !n.mustAwaitSnapshot(refused)
+	}
+	if n.lockWhen(ctx, canDecide) != nil {
 		return
 	}
 	if len(n.noSpaceAlarms()) > 0 || n.hasSpace(refused) || !n.hasSpace(&write{request: n.noSpaceAlarm()}) {
@@ -304,8 +311,8 @@ func (n *Node) hasCapacity(w *write) bool {
 		return false // these are upper estimates, so only applying the writes ahead shows whether w fits
 	case w.growth > 0 && n.replica.Applied() < n.snapshot.alarmIndex:
 		return false // behind the alarm, it would enter the log only to fail
-	case n.mayFreeSpaceSoon() && !n.fitsDisk(w):
-		return false // only the end of the snapshot shows whether w fits
+	case n.mustAwaitSnapshot(w):
+		return false
 	}
 	return len(n.waiting) < maxWaitingForWrite && n.snapshot.imported == nil
 }

@@ -77,6 +77,10 @@ func (n *Node) hasObsoleteFiles() bool {
 // The disk is at its fullest then. If the snapshot is given up, its own file is deleted instead.
 func (n *Node) mayFreeSpaceSoon() bool { return n.snapshot.saving || n.hasObsoleteFiles() }
 
+// mustAwaitSnapshot reports whether w does not fit on the disk now, but may fit once the current snapshot has ended and
+// the old files are deleted.
+func (n *Node) mustAwaitSnapshot(w *write) bool { return n.mayFreeSpaceSoon() && !n.fitsDisk(w) }
+
 // noSpaceAlarm returns the request that raises this member's NoSpace alarm.
 func (n *Node) noSpaceAlarm() kv.Request {
 	return kv.AlarmRequest{Action: kv.RaiseAlarm, Member: n.identity.Member, Alarm: kv.NoSpace}
