@@ -120,6 +120,9 @@ func (r *Recorder) describeLog(id raft.ID) {
 		r.add("%s has lost %s.", raft.Name(id), erased)
 	case !isRunning:
 	case erased != "":
+		if stored == erased { // different writes can have the same name, such as "the transaction"
+			stored = choose(len(added) == 1, "another entry", "other entries")
+		}
 		rest := erased + choose(stored == "", choose(r.isLab(), " from the log", ""), " by "+stored)
 		verb := choose(stored == "", "erase", "replace")
 		r.addAbout(id, verb+"s "+rest, verb+" "+rest).IsDecision = true
