@@ -34,6 +34,7 @@ import (
 //	RefusedNeverHappens   a refused proposal is never applied
 //	AppliedOnce           a proposal is applied at most once, as it was made
 //	MonotonicMatch        a leader's match for one incarnation of a follower never decreases
+//	HeartbeatIsSpare      a heartbeat, which the transport may skip, carries no pipelined entries
 //	WakeInFuture          Output.Wake is later than the current time
 type checker struct {
 	// initial is the configuration of the empty log.
@@ -142,6 +143,9 @@ func (ch *checker) checkStep(m *member, before raft.State, out *raft.Output) {
 	}
 	for _, w := range out.Writes {
 		ch.checkWrite(m, before, w.Record)
+	}
+	for _, s := range out.Sends {
+		ch.checkHeartbeat(m, s)
 	}
 
 	after := m.node.State()
@@ -326,6 +330,19 @@ func (ch *checker) checkSent(from raft.ID, s raft.Send) {
 	case *raft.RequestVoteReply:
 		if m.Granted {
 			ch.checkVote(from, m.Term, s.To)
+		}
+	}
+}
+
+// checkHeartbeat checks that the only heartbeats with entries are probes, which the leader repeats.
+func (ch *checker) checkHeartbeat(m *member, s raft.Send) {
+	x, isAppend := s.Message.(*raft.AppendEntries)
+	if !s.IsHeartbeat || !isAppend || len(x.Entries) == 0 {
+		return
+	}
+	for _, f := range m.node.State().Followers {
+		if f.ID == s.To && f.State != "probe" {
+			ch.violated("HeartbeatIsSpare", "S%d pipelines %s to S%d in a heartbeat", m.id, describeEntries(x.Entries), s.To)
 		}
 	}
 }

@@ -22,6 +22,8 @@ type cluster struct {
 	timed bool
 	// leaky simulates a faulty driver that sends messages before their writes are durable.
 	leaky bool
+	// isBusy simulates links on which heartbeats would wait behind data.
+	isBusy bool
 	// onStep, if set, sees every step.
 	onStep func(m *member, before raft.State, out *raft.Output)
 }
@@ -148,6 +150,9 @@ func (c *cluster) step(m *member, in raft.Input) {
 // send puts a message on the network. A snapshot chunk gets its data, or is dropped if the file was deleted.
 func (c *cluster) send(m *member, s raft.Send) {
 	c.checker.checkSent(m.id, s)
+	if s.IsHeartbeat && c.isBusy {
+		s.Message = raft.PingFor(s.Message)
+	}
 	if x, ok := s.Message.(*raft.InstallSnapshot); ok {
 		file, ok := m.files[x.Snapshot.Checksum]
 		if !ok {

@@ -47,6 +47,11 @@
 // flight, so use ordered connections, such as TCP. Use two for each peer: one for [AppendEntries], [InstallSnapshot]
 // and [ForwardProposal], and one for all other messages, so that those never wait behind data.
 //
+// A heartbeat belongs on the first connection, but must not wait there either. If data is queued ahead of a message
+// with [Send.IsHeartbeat], skip that message, and send [PingFor] it on the second connection. If the heartbeat's own
+// entries may take long, or if you can't tell how much is queued, send both. If messages never queue, as in one
+// process, you need no pings.
+//
 // # Time and randomness
 //
 // The time passed to Step is the member's own monotonic clock, which may differ from all others. There is no ticker:

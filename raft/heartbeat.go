@@ -1,8 +1,9 @@
 package raft
 
 // The paper's heartbeat, an empty AppendEntries, has two jobs. It reveals lost entries, so it must travel behind them.
-// And it keeps the follower from starting an election, so it must not wait behind much data. If a follower is far
-// behind, no message can do both. That follower also gets a Ping, which does only the second job.
+// And it keeps the follower from starting an election, so it must not wait behind much data. On a busy link, no message
+// can do both, and the second job is the urgent one. Only the transport knows whether a link is busy. So the leader
+// marks its heartbeats with Send.IsHeartbeat, and the transport replaces those that would wait by a Ping.
 
 // heartbeat sends a message to every follower (§5.2).
 func (n *Node) heartbeat() {
@@ -14,9 +15,6 @@ func (n *Node) heartbeat() {
 			p.awaitsReply = false // repeat the probe, which may have been lost
 		}
 		n.sendHeartbeat(p)
-		if n.isFarBehind(p) {
-			n.sendPing(p)
-		}
 	}
 }
 
@@ -35,20 +33,19 @@ func (n *Node) sendHeartbeat(p *progress) {
 	default:
 		n.sendAppend(p, nil)
 	}
+	n.out.Sends[len(n.out.Sends)-1].IsHeartbeat = true
 }
 
-// isFarBehind reports whether more than maxProbeBytes may be on their way to follower p, ahead of a heartbeat.
-func (n *Node) isFarBehind(p *progress) bool {
-	mayNeedSnapshot := p.match < n.log.base.Index
-	if p.inflightBytes > maxProbeBytes || (mayNeedSnapshot && n.snapshot.Size > maxProbeBytes) {
-		return true
+// PingFor returns the Ping that can stand in for a message with [Send.IsHeartbeat]. It panics for other kinds of
+// messages than AppendEntries and InstallSnapshot.
+func PingFor(heartbeat Message) *Ping {
+	switch m := heartbeat.(type) {
+	case *AppendEntries:
+		return &Ping{Term: m.Term, Round: m.Round, Sent: m.Sent}
+	case *InstallSnapshot:
+		return &Ping{Term: m.Term, Round: m.Round, Sent: m.Sent}
 	}
-	return !n.tailFitsInProbe(p.match + 1) // this includes the batches that backtrack has forgotten
-}
-
-// sendPing tells follower p that this member still leads.
-func (n *Node) sendPing(p *progress) {
-	n.send(p.id, &Ping{Term: n.term, Round: n.lead.round, Sent: n.now})
+	panic("raft: not a heartbeat")
 }
 
 // handlePing is handleAppendEntries without the steps that concern the log.

@@ -133,27 +133,29 @@ func (n *Node) acceptReply(followerID ID, term Term, match Index, header ReplyHe
 	return p
 }
 
-// afterReply resumes what a reply from follower p may have unblocked: commits, reads, learner promotion, replication
-// and leadership transfer.
+// afterReply resumes what a reply from follower p may have unblocked: commits, learner promotion, replication,
+// leadership transfer and reads.
 func (n *Node) afterReply(p *progress) {
 	id := p.id
 	if p.match > n.commit {
 		n.advanceCommit()
 	}
-	if len(n.reads.queue) > 0 {
-		n.serveReads()
-	}
 	if len(n.members.Promoting) > 0 {
 		n.advanceChange()
 	}
 
-	// Look p up again, because a new configuration replaces the list that it points into.
-	if p = n.progressOf(id); p == nil {
-		return // this member has stepped down, or the follower was removed
+	// Look p up again, because a new configuration replaces the list that it points into. It is nil if this member has
+	// stepped down, or the follower was removed.
+	if p = n.progressOf(id); p != nil {
+		n.replicate(p)
+		if p.id == n.lead.transfer.to {
+			n.tryTransfer(p)
+		}
 	}
-	n.replicate(p)
-	if p.id == n.lead.transfer.to {
-		n.tryTransfer(p)
+
+	// Reads come last. Otherwise their heartbeats would carry the next entries, and the transport may skip heartbeats.
+	if len(n.reads.queue) > 0 {
+		n.serveReads()
 	}
 }
 

@@ -70,7 +70,7 @@ type AppendEntriesReply struct {
 }
 
 // Ping is a heartbeat that says nothing about the log, like etcd's MsgHeartbeat, so it may overtake entries and chunks.
-// A leader sends it to a follower that is far behind. The fields are those of AppendEntries.
+// The transport sends it if a heartbeat would be late; see [PingFor]. The fields are those of AppendEntries.
 type Ping struct {
 	Term  Term
 	Round uint64

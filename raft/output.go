@@ -123,6 +123,9 @@ type Send struct {
 	// After is the sequence number of the WAL write that must be durable before the message is sent, or 0 if none.
 	After   uint64
 	Message Message
+	// IsHeartbeat is set if Message must arrive soon, or else the receiver starts an election. If other data is ahead
+	// of Message, send [PingFor](Message) instead; see the section on the transport in the package's documentation.
+	IsHeartbeat bool
 }
 
 // ReadReady reports that a linearizable read may be served once Index is applied. If Query is set, it is a request

@@ -183,14 +183,11 @@ func (n *Node) startRound() {
 	replacesHeartbeat := true
 	for i := range n.lead.progress {
 		p := &n.lead.progress[i]
-		switch {
-		case n.lead.round-p.ackedRound > maxUnackedRounds:
+		isSkipped := n.lead.round-p.ackedRound > maxUnackedRounds
+		if isSkipped || p.awaitsReply { // only a real heartbeat repeats a probe
 			replacesHeartbeat = false
-		case n.isFarBehind(p):
-			replacesHeartbeat = false // a ping reveals no lost entries
-			n.sendPing(p)
-		default:
-			replacesHeartbeat = replacesHeartbeat && !p.awaitsReply // only a real heartbeat repeats a probe
+		}
+		if !isSkipped {
 			n.sendHeartbeat(p)
 		}
 	}

@@ -37,6 +37,7 @@ import (
 //	                       deliver the first (or Nth, or every) message in flight
 //	                       on a link (S1>S2, *>S2, S1>*, *), of a kind
 //	drop, duplicate        like deliver, but drop the message or queue a copy
+//	busy, idle             while the links are busy, pings replace the heartbeats
 //	inject S>S prev I@T commit I
 //	                       put an empty AppendEntries in the sender's term on the wire
 //	settle                 sync and deliver all until nothing is in flight
@@ -125,6 +126,8 @@ var commands = map[string]func(s *script, args []string) error{
 	"deliver":   func(s *script, a []string) error { return s.pick(a, s.deliver) },
 	"drop":      func(s *script, a []string) error { return s.pick(a, s.drop) },
 	"duplicate": func(s *script, a []string) error { return s.pick(a, s.duplicate) },
+	"busy":      func(s *script, _ []string) error { s.c.isBusy = true; return nil },
+	"idle":      func(s *script, _ []string) error { s.c.isBusy = false; return nil },
 	"inject":    (*script).inject,
 	"settle":    (*script).settle,
 	"partition": (*script).partition,

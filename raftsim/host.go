@@ -382,7 +382,11 @@ func (w *World) sendEnvelope(h *host, s *replica.Envelope) bool {
 		s.Message = replica.WithData(chunk, data)
 	}
 	w.safety.Sent(h.id, s.To, s.Message)
-	w.sendMessage(h.id, s.To, s.Message)
+	if s.IsHeartbeat {
+		w.sendHeartbeat(h.id, s.To, s.Message)
+	} else {
+		w.sendMessage(h.id, s.To, s.Message)
+	}
 	return true
 }
 

@@ -32,6 +32,25 @@ func (w *World) sendMessage(from, to raft.ID, m raft.Message) {
 	}
 }
 
+// sendHeartbeat sends the heartbeat m, and a ping if m would be late; see "The transport" in package raft. Heartbeats
+// therefore never pile up behind data, and a link without queues carries only the messages of the Raft paper.
+func (w *World) sendHeartbeat(from, to raft.ID, m raft.Message) {
+	if int(to) > len(w.hosts) {
+		return // the member does not exist
+	}
+
+	if w.network.IsDataHeldUp(w.departure(w.host(from)), from, to) {
+		w.sendMessage(from, to, raft.PingFor(m)) // a later heartbeat reveals any loss
+		return
+	}
+
+	w.sendMessage(from, to, m)
+	carriesData := raft.WireSize(m) > raft.WireSize(&raft.Ping{})
+	if carriesData && w.network.Settings(from, to).Bandwidth > 0 {
+		w.sendMessage(from, to, raft.PingFor(m))
+	}
+}
+
 // duplicateMessage schedules a copy of the in-flight Raft message x, with a new ID, to arrive at the given time.
 func (w *World) duplicateMessage(x scheduledEvent, at unit.Time) {
 	x.number = w.network.NextID()

@@ -100,7 +100,7 @@ func (r *Replica) releaseSends() {
 	r.disk.waiting = slices.DeleteFunc(r.disk.waiting, func(s raft.Send) bool {
 		isDurable := s.After <= r.disk.durable
 		if isDurable {
-			r.out.Sends = append(r.out.Sends, Envelope{s.To, s.Message})
+			r.out.Sends = append(r.out.Sends, Envelope{s.To, s.Message, s.IsHeartbeat})
 		}
 		return isDurable
 	})

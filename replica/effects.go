@@ -185,6 +185,8 @@ type Effects struct {
 type Envelope struct {
 	To      raft.ID
 	Message raft.Message
+	// IsHeartbeat is set if Message must not wait behind other data; see [raft.Send].
+	IsHeartbeat bool
 }
 
 // SnapshotJob is a snapshot to write: the state after applying Last.

@@ -191,7 +191,7 @@ func (m *monitor) checkSends(sends []replica.Envelope, synced bool) {
 		if !d.started || s.After > d.durable {
 			return false
 		}
-		if len(sends) == 0 || sends[0] != (replica.Envelope{To: s.To, Message: s.Message}) {
+		if len(sends) == 0 || sends[0] != (replica.Envelope{To: s.To, Message: s.Message, IsHeartbeat: s.IsHeartbeat}) {
 			m.fail(messages, "does not send %v to %s, though it may", raft.KindOf(s.Message), raft.Name(s.To))
 		} else {
 			sends = sends[1:]

@@ -10,7 +10,7 @@ import (
 // The values of raft.FollowerState.State.
 const probing, replicating, snapshotting = "probe", "replicate", "snapshot"
 
-// maxProbeBytes is the most data that a leader may send in a probe, or have ahead of a heartbeat without also pinging.
+// maxProbeBytes is the most data that a leader may send in a probe.
 const maxProbeBytes = 1 << 10
 
 // follower is the account of what a leader has exchanged with one member.
@@ -117,7 +117,6 @@ func (m *monitor) checkReplication(s *raft.FollowerState, replied *follower, bea
 		}
 	}
 	m.checkSentChunks(f, s, f == replied)
-	m.checkSentPings(f, beat)
 
 	expect(m, messages, "has the match index %d for a follower that has acknowledged %d", s.Match, f.match)
 	expect(m, limits, "counts %d AppendEntries in flight to a follower, but %d are", s.Inflight, len(f.inflight))
@@ -141,21 +140,6 @@ func (m *monitor) checkReplication(s *raft.FollowerState, replied *follower, bea
 		if x.Match > 0 && s.Next >= a.First && !m.config.Raft.Options.StopAndWait {
 			expect(m, messages, "has a follower in the mode %q after its snapshot, not %q", s.State, replicating)
 		}
-	}
-}
-
-// checkSentPings checks that pings go only with heartbeats, and always if those may wait behind data.
-func (m *monitor) checkSentPings(f *follower, beat bool) {
-	ping, n := sent[*raft.Ping](m, f.id)
-	isDue := m.now >= m.before.TimerUntil && m.lead.round == m.lead.previousRound
-	hasLargeSnapshot := f.isInTransfer && min(f.snapshot.Size, m.Snapshot().Size) > maxProbeBytes
-	switch {
-	case n > 0 && !beat:
-		m.fail(timers, "sends %s a ping that is not due", raft.Name(f.id))
-	case n > 0:
-		expect(m, messages, "stamps a ping with the time %v, but sends it at %v", ping.Sent, m.now)
-	case isDue && (f.inflightBytes > maxProbeBytes || hasLargeSnapshot):
-		m.fail(timers, "sends %s no ping, although its heartbeat waits behind data", raft.Name(f.id))
 	}
 }
 

@@ -86,6 +86,7 @@ func (n *Network) EndFaults(now unit.Time) {
 	n.forEachLink(all, func(l *link) {
 		for _, s := range []*stream{&l.data, &l.control} {
 			s.lastOrderedArrival = min(s.lastOrderedArrival, max(now, s.busyUntil)+reliable.Latency.Max)
+			s.retransmitsUntil = 0
 		}
 	})
 }

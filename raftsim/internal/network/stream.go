@@ -17,6 +17,8 @@ type stream struct {
 	// With limited bandwidth, all messages are transmitted at busyUntil. That was computed for this bandwidth.
 	busyUntil unit.Time
 	bandwidth int64
+	// retransmitsUntil is when all lost packets have been sent again.
+	retransmitsUntil unit.Time
 }
 
 // IsData reports whether m travels on the data stream. That includes empty appends and chunks, which must stay behind
@@ -45,7 +47,10 @@ func (n *Network) arrivalTime(now unit.Time, l *link, s *stream, key random.Key,
 	}
 	if settings.PacketLoss > 0 {
 		key.Purpose = random.PacketLoss
-		at += retransmissionDelay(n.rng.Choose(key, 1<<30), settings, raft.WireSize(m), now-s.lastSent)
+		if delay := retransmissionDelay(n.rng.Choose(key, 1<<30), settings, raft.WireSize(m), now-s.lastSent); delay > 0 {
+			at += delay
+			s.retransmitsUntil = max(s.retransmitsUntil, at)
+		}
 	}
 	s.lastSent = now
 
@@ -107,6 +112,13 @@ func retransmissionDelay(seed uint64, settings *action.Link, size int, idle unit
 		}
 	}
 	return delay
+}
+
+// IsDataHeldUp reports whether a message that is sent now on the data stream from→to has to wait for earlier ones,
+// because of the link's bandwidth or a lost packet.
+func (n *Network) IsDataHeldUp(now unit.Time, from, to raft.ID) bool {
+	s := &n.link(from, to).data
+	return max(s.busyUntil, s.retransmitsUntil) > now
 }
 
 // QueuedData reports whether data waits to be transmitted on the link from→to, and for which bandwidth it was queued.

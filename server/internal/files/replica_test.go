@@ -277,7 +277,7 @@ func (s *mirroredMember) withData(e replica.Envelope) replica.Envelope {
 		s.t.Fatal(err)
 	}
 	e.Message = replica.WithData(m, string(data))
-	return replica.Envelope{To: e.To, Message: e.Message}
+	return e
 }
 
 // crash kills the process, with a power loss if power is set. If lose is set, it also damages a synced record.
