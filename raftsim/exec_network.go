@@ -89,7 +89,7 @@ func (w *World) execSetLink(a action.SetLink) (skipReason trace.Cause) {
 		return cause
 	}
 
-	w.network.SetLink(s, a.Link)
+	w.network.SetLink(w.now, s, a.Link)
 
 	// Two empty groups mean all links, so there are no members to resolve for the trace.
 	if len(a.A) == 0 && len(a.B) == 0 {

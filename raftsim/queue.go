@@ -175,11 +175,15 @@ type timedEvent struct {
 // remove removes the matching events from the queue, and returns them in order.
 func (q *queue) remove(matches func(*scheduledEvent) bool) []timedEvent {
 	var found []heapKey
-	for _, k := range q.heap {
-		if matches(&q.arena[k.slot()]) {
+	q.heap = slices.DeleteFunc(q.heap, func(k heapKey) bool {
+		isMatch := matches(&q.arena[k.slot()])
+		if isMatch {
 			found = append(found, k)
 		}
-	}
+		return isMatch
+	})
+	q.heapify()
+
 	slices.SortStableFunc(found, func(a, b heapKey) int {
 		return cmp.Or(cmp.Compare(a.at, b.at), cmp.Compare(a.order, b.order))
 	})
@@ -190,9 +194,6 @@ func (q *queue) remove(matches func(*scheduledEvent) bool) []timedEvent {
 		q.arena[k.slot()] = scheduledEvent{}
 		q.free = append(q.free, k.slot())
 	}
-
-	q.heap = slices.DeleteFunc(q.heap, func(k heapKey) bool { return slices.Contains(found, k) })
-	q.heapify()
 	return list
 }
 

@@ -55,6 +55,8 @@ type Result struct {
 	SettledAt unit.Time
 	// unsettled says why the last `settle` action has no result, or is "".
 	unsettled string
+	// overflows counts the messages that were dropped because a link's queue was full.
+	overflows int
 
 	scenario *Scenario
 	// counts[i] is how many events matched the ith `expect count` line.
@@ -239,6 +241,9 @@ func (r *Result) Hash() string {
 func (r *Result) observe(e *trace.Event, forward func(*trace.Event)) {
 	if e.Kind == trace.RoleChanged && e.Role == raft.Leader {
 		r.Elections++
+	}
+	if e.Kind == trace.MessageDropped && e.Cause == trace.CauseQueueFull {
+		r.overflows++
 	}
 
 	for i := range r.scenario.countPatterns {

@@ -24,6 +24,9 @@ func (r *Result) String() string {
 	for _, a := range r.World.Inspector().PendingTriggers() {
 		fmt.Fprintf(&text, "%v: this never happened\n", a)
 	}
+	if r.overflows > 0 {
+		fmt.Fprintf(&text, "overloaded links have dropped %s\n", english.Count(r.overflows, "message"))
+	}
 	if r.unsettled != "" && r.World.Violation() == nil {
 		fmt.Fprintf(&text, "liveness is not checked: %s\n", r.unsettled)
 	}

@@ -56,11 +56,11 @@ func (n *Network) IsBlocked(from, to raft.ID) bool { return n.link(from, to).blo
 
 // SetLink gives the links in s their own latency, loss and bandwidth settings, or restores the defaults if settings
 // is nil.
-func (n *Network) SetLink(s LinkSet, settings *action.Link) {
+func (n *Network) SetLink(now unit.Time, s LinkSet, settings *action.Link) {
 	settings = cmp.Or(settings, &n.defaults)
 	n.forEachLink(s, func(l *link) {
-		if settings.Bandwidth != l.settings.Bandwidth {
-			l.control.busyUntil = 0 // the queued messages keep their arrival times, but don't use the new bandwidth
+		if settings.Bandwidth != l.settings.Bandwidth && l.control.busyUntil > now {
+			l.control = stream{} // the queued messages keep their arrival times, but don't hold up new ones
 		}
 		l.settings = *settings
 	})
@@ -82,7 +82,7 @@ func (n *Network) EndFaults(now unit.Time) {
 	reliable.Drop, reliable.Duplicate, reliable.PacketLoss = 0, 0, 0
 	n.newLink = reliable
 	n.Heal(all)
-	n.SetLink(all, &reliable)
+	n.SetLink(now, all, &reliable)
 	n.forEachLink(all, func(l *link) {
 		for _, s := range []*stream{&l.data, &l.control} {
 			s.lastOrderedArrival = min(s.lastOrderedArrival, max(now, s.busyUntil)+reliable.Latency.Max)

@@ -73,9 +73,6 @@ func (n *Network) link(from, to raft.ID) *link {
 	return &n.links[(int(from)-1)*n.members+int(to)-1]
 }
 
-// maxQueueTime bounds the queue of a stream with limited bandwidth. A message that would wait longer is dropped.
-const maxQueueTime = 10 * unit.Second
-
 // Settings returns the latency, loss and bandwidth of the link from→to. The caller must not change them.
 func (n *Network) Settings(from, to raft.ID) *action.Link { return &n.link(from, to).settings }
 
@@ -121,7 +118,7 @@ func (n *Network) Route(now unit.Time, from, to raft.ID, m raft.Message) (r Rout
 	}
 
 	settings, s := &l.settings, l.streamOf(m)
-	if s.busyUntil > now+maxQueueTime {
+	if l.isFull(now, s) {
 		return Route{Dropped: trace.CauseQueueFull}
 	}
 	key.Purpose = random.Drop

@@ -35,7 +35,7 @@ func TestRoute(t *testing.T) {
 	}
 
 	n.Heal(links)
-	n.SetLink(links, &action.Link{Latency: n.defaults.Latency, Duplicate: unit.Always})
+	n.SetLink(0, links, &action.Link{Latency: n.defaults.Latency, Duplicate: unit.Always})
 	if r := n.Route(0, 1, 2, m); r.DuplicateArrival != unit.Millisecond || r.Name.String() != "S1>S2 RequestVote 3.2" {
 		t.Errorf("on a duplicating link: %+v", r)
 	}
@@ -66,7 +66,7 @@ func TestEndFaultsMakesLinksReliable(t *testing.T) {
 	n.newLink = n.defaults
 
 	slow := action.Latency{Range: unit.Range{Min: unit.Second, Max: unit.Second}}
-	n.SetLink(LinkSet{A: Everyone, B: Everyone}, &action.Link{Latency: slow})
+	n.SetLink(0, LinkSet{A: Everyone, B: Everyone}, &action.Link{Latency: slow})
 	n.Route(0, 1, 2, m) // must not hold up the next message
 
 	n.EndFaults(0)
@@ -123,20 +123,40 @@ func TestKeysAreIndependentOfOtherKinds(t *testing.T) {
 	}
 }
 
-func TestQueueIsBounded(t *testing.T) {
-	m := &raft.AppendEntries{}
-	n := New(random.New(random.Options{}), action.Link{Bandwidth: int64(raft.WireSize(m))})
-	n.AddMember()
-	n.AddMember()
+func TestQueueDelaysUntilItIsFull(t *testing.T) {
+	for _, test := range []struct {
+		message  raft.Message
+		capacity int
+	}{
+		{&raft.Ping{}, 4096},
+		{&raft.InstallSnapshot{Length: 1<<20 - 64}, 64},
+	} {
+		// Each message takes a second.
+		n := newNetwork(2)
+		n.SetLink(0, LinkSet{A: Everyone, B: Everyone}, &action.Link{Bandwidth: int64(raft.WireSize(test.message))})
+		for i := range test.capacity {
+			if r := n.Route(0, 1, 2, test.message); r.Arrival != unit.Time(i+1)*unit.Second {
+				t.Fatalf("%T number %d: %+v", test.message, i, r)
+			}
+		}
 
-	// Each message takes a second, so message i has to wait for i seconds.
-	for i := range 20 {
-		if r := n.Route(0, 1, 2, m); (r.Dropped == trace.CauseQueueFull) != (i > 10) {
-			t.Errorf("message %d: %+v", i, r)
+		if r := n.Route(0, 1, 2, test.message); r.Dropped != trace.CauseQueueFull {
+			t.Errorf("%T in a full queue: %+v", test.message, r)
+		}
+		if r := n.Route(unit.Second, 1, 2, test.message); r.Arrival != unit.Time(test.capacity+1)*unit.Second {
+			t.Errorf("%T once there is room again: %+v", test.message, r)
 		}
 	}
-	if r := n.Route(unit.Second, 1, 2, m); r.Arrival != 12*unit.Second {
-		t.Errorf("once there is room again: %+v", r)
+}
+
+func TestRepairedLinkHasNoQueue(t *testing.T) {
+	n, all := newNetwork(2), LinkSet{A: Everyone, B: Everyone}
+	n.SetLink(0, all, &action.Link{Bandwidth: 1})
+	n.Route(0, 1, 2, &raft.Ping{})
+
+	n.SetLink(0, all, nil)
+	if r := n.Route(0, 1, 2, &raft.Ping{}); r.Arrival != unit.Millisecond {
+		t.Errorf("the message waits behind one from the slow link: %+v", r)
 	}
 }
 
@@ -144,7 +164,7 @@ func TestQueueIsBounded(t *testing.T) {
 func TestControlOvertakesData(t *testing.T) {
 	header := raft.WireSize(&raft.Ping{})
 	n := newNetwork(2)
-	n.SetLink(LinkSet{A: Everyone, B: Everyone}, &action.Link{Bandwidth: int64(header)})
+	n.SetLink(0, LinkSet{A: Everyone, B: Everyone}, &action.Link{Bandwidth: int64(header)})
 
 	for _, test := range []struct {
 		message raft.Message
@@ -176,7 +196,7 @@ func TestPacketLossOnlyDelays(t *testing.T) {
 		{10 * unit.Second, 5, 2 * unit.Millisecond, 400},
 	} {
 		n := newNetwork(2)
-		n.SetLink(LinkSet{A: Everyone, B: Everyone}, &action.Link{Latency: n.defaults.Latency, PacketLoss: unit.Always / 100})
+		n.SetLink(0, LinkSet{A: Everyone, B: Everyone}, &action.Link{Latency: n.defaults.Latency, PacketLoss: unit.Always / 100})
 
 		delays, previous := map[unit.Time]int{}, unit.Time(0)
 		for i := range unit.Time(messages) {

@@ -38,6 +38,25 @@ func (l *link) streamOf(m raft.Message) *stream {
 	return &l.control
 }
 
+// A message waits for its turn however long that takes, as with TCP. Raft's flow control keeps the queues short in
+// bytes, so these limits only bound the simulator's memory if a link is overloaded for a long time. Beyond them, new
+// messages are dropped, as they are by etcd's transport.
+const (
+	// maxQueuedData is four times the default of raft.Config.MaxInflightBytes.
+	maxQueuedData = 64 << 20
+	// maxQueuedControl is the size of 4,096 messages, which is the length of etcd's queue.
+	maxQueuedControl = 256 << 10
+)
+
+// isFull reports whether stream s of the link has no room for another message.
+func (l *link) isFull(now unit.Time, s *stream) bool {
+	limit := int64(maxQueuedData)
+	if s == &l.control {
+		limit = maxQueuedControl
+	}
+	return l.settings.Bandwidth > 0 && s.busyUntil >= now+TransmissionTime(&l.settings, limit)
+}
+
 // arrivalTime returns when message m arrives, if it is sent now on stream s of link l. key identifies m's random
 // choices.
 func (n *Network) arrivalTime(now unit.Time, l *link, s *stream, key random.Key, m raft.Message) unit.Time {
