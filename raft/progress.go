@@ -123,6 +123,15 @@ func (p *progress) trackSent(lastIndex Index, payloadBytes int) {
 	p.inflightBytes += payloadBytes
 }
 
+// expectedMatch returns the index up to which the follower's log will match, unless a message in flight is lost. A
+// commit can be announced that far without waiting for a reply, because the follower checks AppendEntries.Prev first.
+func (p *progress) expectedMatch() Index {
+	if p.state == replicating {
+		return p.next - 1
+	}
+	return p.match
+}
+
 // canSend reports whether flow control allows another probe or batch of entries to this follower.
 func (p *progress) canSend(c *Config) bool {
 	switch {

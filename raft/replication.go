@@ -60,7 +60,7 @@ func (n *Node) replicate(p *progress) {
 	}
 
 	// Announce a new commit index now, so that the follower can apply its entries before the next heartbeat.
-	if p.sentCommit < min(n.commit, p.match) {
+	if p.sentCommit < min(n.commit, p.expectedMatch()) {
 		n.sendAppend(p, nil)
 	}
 }

@@ -121,12 +121,16 @@ func (m *monitor) checkReplication(s *raft.FollowerState, replied *follower, bea
 	expect(m, messages, "has the match index %d for a follower that has acknowledged %d", s.Match, f.match)
 	expect(m, limits, "counts %d AppendEntries in flight to a follower, but %d are", s.Inflight, len(f.inflight))
 	m.expectWake(f.lastSent+m.config.Raft.HeartbeatInterval, "a heartbeat")
+	announceable := min(a.Commit, f.match)
+	if s.State == replicating {
+		announceable = min(a.Commit, s.Next-1) // the announcement travels behind the entries in flight
+	}
 	switch {
 	case s.Next < a.First: // the entries are compacted
 	case s.State == replicating && s.Next <= a.Last.Index && m.hasRoom(f):
 		m.fail(messages, "holds back entries for %s", raft.Name(s.ID))
-	case f.commit < min(a.Commit, f.match):
-		m.fail(messages, "does not tell %s that index %d is committed", raft.Name(s.ID), min(a.Commit, f.match))
+	case f.commit < announceable:
+		m.fail(messages, "does not tell %s that index %d is committed", raft.Name(s.ID), announceable)
 	}
 
 	if replied == nil || replied.id != s.ID {
