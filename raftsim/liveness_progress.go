@@ -278,25 +278,3 @@ func (w *World) describePendingChange() string {
 	}
 	return ""
 }
-
-// describeDifferences describes how connected members differ from the leader, although they have applied the same log.
-// As a side effect, it reports a violation if their copies of Config.Machine differ.
-func (w *World) describeDifferences() (list []string) {
-	t := &w.settle.tenure
-	leader := w.Replica(t.leader)
-	for _, id := range t.connected {
-		switch r := w.Replica(id); {
-		case r == nil || r.Applied() != leader.Applied():
-		case r.Node().Leader() != t.leader:
-			list = append(list, fmt.Sprintf("%s does not know that %s leads", raft.Name(id), raft.Name(t.leader)))
-		case !w.hasSettledState(r.Machine(), leader.Machine()):
-			w.checkUserState(id, t.leader)
-			list = append(list, fmt.Sprintf("%s has a different state than %s", raft.Name(id), raft.Name(t.leader)))
-		case r.Applied() == leader.Node().Last().Index:
-			if text := w.safety.WhyNotRecovered(id, r.Node()); text != "" {
-				list = append(list, text)
-			}
-		}
-	}
-	return list
-}

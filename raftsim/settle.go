@@ -4,20 +4,19 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 
-	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// The property Liveness, which docs/reference/faults.md defines, has four parts:
+// The property Liveness, which docs/reference/faults.md defines, has five parts:
 //
 //   - liveness_progress.go observes what the cluster has achieved under its current leader, including the requests of
 //     liveness_probe.go;
+//   - liveness_states.go compares the members' states;
 //   - liveness_conditions.go decides from the faults and the settings whether Raft guarantees any progress;
 //   - liveness_load.go decides whether the workloads may be too much for a correct cluster;
 //   - this file polls them after an action.Settle, and gives the verdict.
@@ -174,8 +173,9 @@ func (w *World) concludeSettle(waiting []string) bool {
 
 	// Comparing the members' states is costly, so that happens only when it decides something.
 	if len(waiting) == 0 && (mayEnd || (isStable && !s.isSettled)) {
-		if waiting = w.describeDifferences(); len(waiting) == 0 {
-			w.recordRequirementsMet(isOver, isStable)
+		comparison := w.compareStates()
+		if waiting = comparison.unmet; len(waiting) == 0 {
+			w.recordRequirementsMet(&comparison, isOver, isStable)
 			return mayEnd
 		}
 		if isOver && w.excuse == "" { // only a corrupted store needs further progress, to raise the alarm
@@ -197,7 +197,7 @@ func (w *World) concludeSettle(waiting []string) bool {
 // recordRequirementsMet gives the result for a cluster that meets all requirements now. The first time, it has settled,
 // until a relapse withdraws that. After a relapse, it must last through the second half of the check, so that recurring
 // trouble does not pass.
-func (w *World) recordRequirementsMet(isOver, isStable bool) {
+func (w *World) recordRequirementsMet(comparison *stateComparison, isOver, isStable bool) {
 	s := &w.settle
 	s.isSettled = true
 	hadTrouble := s.relapse != "" || (s.deposed > 0 && !isStable)
@@ -210,7 +210,7 @@ func (w *World) recordRequirementsMet(isOver, isStable bool) {
 		w.failSettle(nil, cmp.Or(s.exemption, s.overloadExemption(), tooShort))
 	default:
 		s.overload, s.isCongested = "", false // a queue from catching up must not excuse later failures
-		w.traceSettled()
+		w.traceSettled(comparison)
 	}
 }
 
@@ -268,40 +268,14 @@ func (w *World) setSettleResult(e trace.Event) {
 }
 
 // traceSettled reports that the cluster has settled, and without which members.
-func (w *World) traceSettled() {
+func (w *World) traceSettled(comparison *stateComparison) {
 	t := &w.settle.tenure
 	e := trace.Event{Kind: trace.Settled, Member: t.leader, Index: t.reached, N: uint64(w.now)}
-	e.Reason = strings.Join(w.describeStoreProblems(), ", and ")
+	e.Reason = strings.Join(w.describeReservations(comparison), ", and ")
 	if others := without(t.config.Members(), t.connected); len(others) > 0 {
 		e.Err = errors.New("without " + raft.Names(others))
 	}
 	w.setSettleResult(e)
-}
-
-// describeStoreProblems describes what is wrong with the stores of a settled cluster. That does not violate Liveness,
-// because only an operator can repair it.
-func (w *World) describeStoreProblems() (list []string) {
-	t := &w.settle.tenure
-	leader := w.Replica(t.leader)
-	isRaised := func(alarm kv.Alarm) bool {
-		return slices.ContainsFunc(leader.Machine().Alarms(), func(a kv.MemberAlarm) bool { return a.Alarm == alarm })
-	}
-	if isRaised(kv.NoSpace) {
-		list = append(list, "the alarm NOSPACE refuses puts")
-	}
-	if isRaised(kv.Corrupt) {
-		list = append(list, "the alarm CORRUPT refuses writes")
-	}
-
-	// Only a fault beyond the model can make the stores of a settled cluster differ.
-	for _, id := range t.connected {
-		r := w.Replica(id)
-		isComparable := w.excuse != "" && r != nil && r.Applied() == leader.Applied()
-		if isComparable && r.Store().Hash() != leader.Store().Hash() {
-			list = append(list, "the store of "+raft.Name(id)+" differs from the leader's")
-		}
-	}
-	return list
 }
 
 // failSettle reports that the cluster has not settled. That violates Liveness, unless there is an exemption.

@@ -78,18 +78,17 @@ func (w *World) hasSettledState(m, leader *machine.Machine) bool {
 		w.safety.IsSettled(m.CloneState(), leader.CloneState())
 }
 
-// checkUserState reports a violation of StateMachineSafety if members id and otherID, which have applied the same log,
-// differ in the state of the user's state machine.
-func (w *World) checkUserState(id, otherID raft.ID) {
-	a, b := w.host(id).replica, w.host(otherID).replica
+// checkUserState reports a violation of StateMachineSafety if the user's state machine differs between the states that
+// two members have after the entry at index.
+func (w *World) checkUserState(index raft.Index, members [2]raft.ID, states [2]*machine.Machine) {
 	if w.config.Machine == nil {
 		return
 	}
-	if x, y := a.Machine().User().Save(), b.Machine().User().Save(); x != y {
+	if x, y := states[0].User().Save(), states[1].User().Save(); x != y {
 		x, y = statediff.Excerpts(x, y)
-		w.violate("StateMachineSafety", []raft.ID{id, otherID},
+		w.violate("StateMachineSafety", members[:],
 			"after index %d of the log, the state machine of %s saves %s, that of %s %s",
-			a.Applied(), raft.Name(id), x, raft.Name(otherID), y)
+			index, raft.Name(members[0]), x, raft.Name(members[1]), y)
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/auth"
+	"github.com/castaway-kv/castaway/kv/machine"
 	"github.com/castaway-kv/castaway/kv/mvcc"
 	"github.com/castaway-kv/castaway/raft"
 )
@@ -251,6 +252,22 @@ func (r *Replica) apply(now time.Duration, e *raft.Entry) {
 	a.Revision = r.machine.Store().Revision()
 	r.out.Applied = append(r.out.Applied, a)
 	r.refuseStaleProposals(e.Term)
+}
+
+// MachineAfter returns a copy of the state machine that has also applied entries, which must directly follow
+// [Replica.Applied]. The replica does not change. The copy is for comparing members, and its leases never expire.
+func (r *Replica) MachineAfter(entries []raft.Entry) *machine.Machine {
+	m := r.machine.CloneState()
+	for _, e := range entries {
+		if e.Kind != raft.Normal {
+			continue
+		}
+		in, err := DecodeEntry(e.Data)
+		if err == nil && m.Authorize(in.Caller, in.Request) == nil {
+			_, _ = m.Apply(0, in.Request) // a failed request is an ordinary part of the log
+		}
+	}
+	return m
 }
 
 // replyToProposer sends the result of applying e to the waiting client, if this member proposed e.

@@ -144,8 +144,8 @@ const (
 	ActionSkipped
 	// Settled reports that the cluster recovered after [action.Settle]. Event.Member is the leader, and Event.Index the
 	// applied index. Event.Err, if set, names the members that can't catch up because of remaining faults.
-	// Event.Reason, if set, names the raised alarms and the stores that differ. The check continues, and may withdraw
-	// this result; see raftsim.Inspector.SettleResult.
+	// Event.Reason, if set, names the raised alarms, and the members whose states differ or were not compared. The
+	// check continues, and may withdraw this result; see raftsim.Inspector.SettleResult.
 	Settled
 	// QuorumLost: the cluster did not recover after action.Settle. That is no violation, because the running voters
 	// with intact data can't elect a leader.

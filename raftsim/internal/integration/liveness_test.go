@@ -252,7 +252,7 @@ func TestLivenessKeepsCheckingUnderLoad(t *testing.T) {
 		{settle + "rules etcd no-pre-vote; at 1s flap 7s S3 | S1 S2", nil, "it had settled, but at 8."},
 		{settle, after(late, abdicates), "have ended, but 6 working leaders were deposed"},
 		{settle, after(20*time.Second, abdicates), "it had settled, but at 20."},
-		{settle + load + "batch 8", abdicatesUnderLoad, "have ended, but 6 working leaders were deposed"},
+		{"at 500ms pause S3; " + settle + load + "batch 8", abdicatesUnderLoad, "have ended, but 6 working leaders were deposed"},
 		{settle + load + "at 1s crash S3", after(late, ignores[*raft.ForwardProposal]), "majority, but no write at S2"},
 		{settle + load + "network bandwidth 1MiB", after(late, ignores[*raft.ReadIndex]), "have ended, but no read at S2"},
 		{drain + overload, ignores[*raft.ReadIndex], "have ended, but no read at S2"},
@@ -290,6 +290,32 @@ func TestSettledNamesProblemsOfStores(t *testing.T) {
 	} {
 		if got := settleResult(t, test[0], nil); !strings.Contains(got, test[1]) {
 			t.Errorf("%s\ngot %q, want %q", test[0], got, test[1])
+		}
+	}
+}
+
+// Under load, a follower has hardly ever applied the same entries as its leader.
+func TestSettledComparesStatesUnderLoad(t *testing.T) {
+	const (
+		load    = "client A B C register r writes 100% think 5ms endpoint S1; at 2s settle 3s; "
+		corrupt = "beyond-model; at 500ms client you put x 1; at 1s disk S3 corrupt-value x; "
+		// The leader has always compacted the entries that are on their way to S3.
+		distant = "rules paper; snapshots every 1 keep 0; at 2s link S3 latency 40ms; "
+	)
+	for _, test := range [][2]string{
+		{load, "all agree"},
+		{load + "step-budget 1; client L lease l think 5ms", "all agree"},
+		{corrupt + load, "S3 has a different state than S1"},
+		{corrupt + load + "snapshots every 2 keep 1", "S3 has a different state than S1"},
+		{corrupt + load + "at 2s link S3 latency 40ms", "S3 has a different state than S1"},
+		{corrupt + load + "corrupt-check-time 500ms", "the store of S3 differs"},
+		{load + distant, "the state of S3 was not compared"},
+	} {
+		for seed := 1; seed <= 3; seed++ {
+			lines := fmt.Sprintf("seed %d; %s", seed, test[0])
+			if got := settleResult(t, lines, nil); !strings.Contains(got, test[1]) {
+				t.Errorf("%s\ngot %q, want %q", lines, got, test[1])
+			}
 		}
 	}
 }

@@ -1,0 +1,117 @@
+package raftsim
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/kv/machine"
+	"github.com/castaway-kv/castaway/raft"
+)
+
+// stateComparison is the result of comparing the connected members with their leader. The members agree only if all
+// three lists are empty.
+type stateComparison struct {
+	// unmet describes the differences that keep the cluster from being settled.
+	unmet []string
+	// corrupted lists the members whose stores differ from the leader's in a way that only an operator can repair.
+	corrupted []raft.ID
+	// skipped lists the members that could not be compared.
+	skipped []raft.ID
+}
+
+// compareStates compares each connected member with the leader, after the same entries. As a side effect, it reports a
+// violation if their copies of Config.Machine differ.
+func (w *World) compareStates() (c stateComparison) {
+	for _, id := range w.settle.tenure.connected {
+		w.compareWithLeader(id, &c)
+	}
+	return c
+}
+
+// compareWithLeader adds to c how member id differs from the leader.
+func (w *World) compareWithLeader(id raft.ID, c *stateComparison) {
+	leaderID := w.settle.tenure.leader
+	r, leader := w.Replica(id), w.Replica(leaderID)
+	if r == nil {
+		c.skipped = append(c.skipped, id)
+		return
+	}
+	if r.Node().Leader() != leaderID {
+		c.unmet = append(c.unmet, fmt.Sprintf("%s does not know that %s leads", raft.Name(id), raft.Name(leaderID)))
+		return
+	}
+
+	// Under load, two members have hardly ever applied the same entries at the same moment.
+	index := max(r.Applied(), leader.Applied())
+	state, leaderState := w.stateAfter(id, index), w.stateAfter(leaderID, index)
+	switch {
+	case state == nil || leaderState == nil:
+		c.skipped = append(c.skipped, id)
+	case !w.hasSettledState(state, leaderState):
+		w.checkUserState(index, [2]raft.ID{id, leaderID}, [2]*machine.Machine{state, leaderState})
+		c.unmet = append(c.unmet, fmt.Sprintf("%s has a different state than %s", raft.Name(id), raft.Name(leaderID)))
+	case w.excuse != "" && state.Store().Hash() != leaderState.Store().Hash(): // only after a fault beyond the model
+		c.corrupted = append(c.corrupted, id)
+	}
+
+	if r.Applied() == leader.Node().Last().Index {
+		if text := w.safety.WhyNotRecovered(id, r.Node()); text != "" {
+			c.unmet = append(c.unmet, text)
+		}
+	}
+}
+
+// stateAfter returns the state machine that the running member id will have once it has applied the committed log up
+// to index. The member does not change. The result is nil if the entries that it lacks have been compacted.
+func (w *World) stateAfter(id raft.ID, index raft.Index) *machine.Machine {
+	r := w.Replica(id)
+	if r.Applied() == index {
+		return r.Machine()
+	}
+
+	var entries []raft.Entry
+	for i := r.Applied() + 1; i <= index; i++ {
+		e, isKept := w.committedEntry(i)
+		if !isKept {
+			return nil
+		}
+		entries = append(entries, e)
+	}
+	return r.MachineAfter(entries)
+}
+
+// committedEntry returns the committed entry at index i, or false if no connected member's log has it.
+func (w *World) committedEntry(i raft.Index) (raft.Entry, bool) {
+	for _, id := range w.settle.tenure.connected {
+		if r := w.Replica(id); r != nil && w.safety.HasCommitted(id, i) {
+			if e, isKept := r.Node().Entry(i); isKept {
+				return e, true
+			}
+		}
+	}
+	return raft.Entry{}, false
+}
+
+// describeReservations describes what keeps a settled cluster from being in perfect order, given the comparison of its
+// members. None of it violates Liveness: only an operator can disarm an alarm, or repair a store.
+func (w *World) describeReservations(c *stateComparison) (list []string) {
+	alarms := w.Replica(w.settle.tenure.leader).Machine().Alarms()
+	isRaised := func(alarm kv.Alarm) bool {
+		return slices.ContainsFunc(alarms, func(a kv.MemberAlarm) bool { return a.Alarm == alarm })
+	}
+	if isRaised(kv.NoSpace) {
+		list = append(list, "the alarm NOSPACE refuses puts")
+	}
+	if isRaised(kv.Corrupt) {
+		list = append(list, "the alarm CORRUPT refuses writes")
+	}
+
+	for _, id := range c.corrupted {
+		list = append(list, "the store of "+raft.Name(id)+" differs from the leader's")
+	}
+	for _, id := range c.skipped {
+		list = append(list, "the state of "+raft.Name(id)+" was not compared, because it lags behind")
+	}
+	return list
+}
