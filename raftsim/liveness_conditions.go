@@ -209,9 +209,9 @@ func (w *World) sendsReliably(from, to raft.ID) bool {
 	return (from == to || !losesMessages) && (!isSlowed || w.isTimely(from, to))
 }
 
-// heartbeatBytes is what a link must transmit in a heartbeat interval. A heartbeat may repeat a probe of 1 KiB, and
-// that must leave as much for everything else.
-const heartbeatBytes = 2 << 10
+// heartbeatBytes is what a link must transmit in a heartbeat interval. A ping has 64 bytes, and gets half of the
+// bandwidth if data is waiting. That must leave as much for the other control messages.
+const heartbeatBytes = 4 * 64
 
 // maxHarmlessRate is the largest error of a clock's rate, in parts per million, that is no fault for Liveness. It is
 // ten times that of a real clock. isTimely allows for it, and the deadlines of the check have far more slack. That
@@ -220,9 +220,9 @@ const maxHarmlessRate = 1000
 
 // isTimely reports whether the link from→to and the disks at its ends meet the timing requirement of §5.6.
 //
-// The paper only asks for broadcastTime ≪ electionTimeout. Here, a message takes up to messageDelay, and heartbeatBytes
-// may be ahead of it. More data does not matter, because pings and votes overtake that. Three waits must then fit into
-// the shortest election timeout:
+// The paper only asks for broadcastTime ≪ electionTimeout. Here, a message takes up to messageDelay, plus the time
+// to transmit heartbeatBytes. The size of the entries does not matter, because pings and votes overtake them. Three
+// waits must then fit into the shortest election timeout:
 //
 //   - A follower waits for the next heartbeat. At worst, one arrives at once, and the next, which is sent an interval
 //     later, is as slow as possible: interval + delay + transmission.

@@ -219,6 +219,9 @@ func (w *World) catchUpLimit() unit.Time {
 	return catchUpTimeouts*w.config.Timing.Election.Max + w.settle.tenure.transferTime + w.settle.tenure.extraTime
 }
 
+// maxProbeBytes is the most data that package raft sends while it searches for the end of a member's log.
+const maxProbeBytes = 1 << 10
+
 // timeToTransfer returns how long a leader may take to send member id what that lacks, over empty links.
 func (w *World) timeToTransfer(leader, id raft.ID) unit.Time {
 	c, n := &w.config, w.host(leader).core()
@@ -250,7 +253,7 @@ func (w *World) timeToTransfer(leader, id raft.ID) unit.Time {
 	bytes := logBytes + snapshotBytes + messages*header
 	if !c.Options.FastBacktrack { // the leader finds the end of the member's log one entry at a time
 		messages += entries
-		bytes += entries * min(logBytes+header, heartbeatBytes/2)
+		bytes += entries * min(logBytes+header, maxProbeBytes)
 	}
 
 	transmission := network.TransmissionTime(w.network.Settings(leader, id), int64(bytes))

@@ -90,7 +90,7 @@ func varySizes(rng Source, c *raftsim.Config) {
 // addBulkData adds a client that writes up to about a megabyte, and limits the bandwidth, so that a batch or a
 // chunk takes anything from a fraction of a heartbeat interval to several election timeouts.
 func addBulkData(rng Source, c *raftsim.Config) {
-	perHeartbeat := int64(2048+rng("bandwidth", 2048)) << rng("more bandwidth", 6)
+	perHeartbeat := int64(256+rng("bandwidth", 256)) << rng("more bandwidth", 9)
 	c.Network.Bandwidth = perHeartbeat * int64(unit.Second) / int64(c.Timing.Heartbeat)
 
 	c.Snapshots = raftsim.DefaultConfig(1).Snapshots

@@ -166,6 +166,7 @@ func TestLivenessAcceptsCorrectClusters(t *testing.T) {
 		settle + "at 1s isolate S1; rules paper":                               "settled without S1",
 		settle + "at 5s isolate S3":                                            "settled without S3",
 		settle + "at 1s link drop 10%":                                         "all agree",
+		settle + "at 1s crash S1; network bandwidth 6KiB":                      "settled without S1",
 		settle + "at 1s members add S4":                                        "has settled: S1 leads",
 		"at 1s settle 500ms; at 1.499s crash S1":                               "settled without S1",
 		laggard + "at 9s settle 60s; at 9s crash S2; at 9s link duplicate 20%": "settled without S2",
@@ -204,6 +205,7 @@ func TestLivenessRejectsBrokenClusters(t *testing.T) {
 	}{
 		{settle, ignores[raft.Propose], "all faults have ended, but no write at S1 has completed"},
 		{settle, ignores[raft.Read], "no read at S1"},
+		{settle + "network bandwidth 6KiB", ignores[raft.Read], "no read at S1"},
 		{settle, ignores[*raft.ForwardProposal], "no write at S2"},
 		{settle, ignores[*raft.ReadIndex], "no read at S2"},
 		{settle, abdicates, "working leaders were deposed"},
