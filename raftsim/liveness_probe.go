@@ -55,9 +55,10 @@ func (w *World) sendProbes() unit.Time {
 	for _, id := range t.connected {
 		switch {
 		case id == t.leader:
-		case t.isReplicated() && w.needsSnapshot(id):
-			// It can't complete a write yet, and each attempt would lengthen the log. Beyond RaftLimits.MaxKeepEntries,
-			// that restarts the transfer.
+		case t.isReplicated() && w.needsSnapshot(id) && !w.hasLoad():
+			// The member can't complete a write yet, and each attempt would lengthen the log. Beyond
+			// RaftLimits.MaxKeepEntries, that restarts the transfer. Under load the log grows anyway, and a healthy
+			// member may always lack an entry that the leader has just sent and compacted.
 		case t.isReplicated():
 			w.probeIfDue(w.host(id))
 		case w.lags(id) && w.network.Settings(t.leader, id).Bandwidth > 0:
