@@ -110,6 +110,26 @@ func TestClientGivesUp(t *testing.T) {
 	}
 }
 
+// The time without a leader counts toward a read's timeout, whether that is the client's or etcd's default.
+func TestWaitForLeaderCountsTowardTimeout(t *testing.T) {
+	const defaultTimeout = 5*time.Second + 2*100*time.Millisecond
+	for _, test := range []struct{ timeout, deadline time.Duration }{{time.Second, time.Second}, {0, defaultTimeout}} {
+		c := newCluster(3, nil)
+		m := c.members[0]
+		c.step(m, replica.Request{Ticket: 1, Request: getX(), Timeout: test.timeout})
+		runIsolated(c, m, test.deadline-30*time.Millisecond)
+
+		// S2 leads, but never confirms the read. The follower notices the deadline at its next retry, after 100 ms.
+		for range 3 {
+			c.step(m, replica.Receive{From: 2, Message: &raft.Ping{Term: 1}})
+			runIsolated(c, m, m.now+50*time.Millisecond)
+		}
+		if r := c.replies[1]; !errors.Is(r.Err, kv.ErrTimeout) {
+			t.Errorf("with the timeout %v, the read has the reply %+v after %v", test.timeout, r, m.now)
+		}
+	}
+}
+
 // A member that does not forward requests refuses them at once, as in the paper (§8).
 func TestPaperRefusesAtOnce(t *testing.T) {
 	config := newCluster(3, nil).config(1)
