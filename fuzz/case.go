@@ -29,6 +29,8 @@ type Case struct {
 	CrossCheck bool
 	// Clones, if set, also checks ClonesAreIndependent, which takes several times as long as the run.
 	Clones bool
+	// MaxCloneSteps, if positive, limits that check to the first steps of the run.
+	MaxCloneSteps int64
 	// Audit, if set, also checks the members' stores, and replays the requests against a model (StoreIsConsistent).
 	Audit bool
 }

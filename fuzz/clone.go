@@ -2,6 +2,7 @@ package fuzz
 
 import (
 	"fmt"
+	"math"
 
 	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/kv"
@@ -29,6 +30,11 @@ const (
 // time, either the clone or the original continues the run. The other one gets additional requests and faults, and
 // runs both before and alongside it, so that any memory that they wrongly share is overwritten.
 func CheckClones(config raftsim.Config, end unit.Time) (detail string, at unit.Time) {
+	return checkClones(config, end, math.MaxInt64)
+}
+
+// checkClones is CheckClones for at most the first maxSteps steps of the run.
+func checkClones(config raftsim.Config, end unit.Time, maxSteps int64) (detail string, at unit.Time) {
 	config.Monitor = nil // a clone has none
 	x := Case{Config: config}
 	reference, err := raftsim.New(x.Clone().Config)
@@ -45,7 +51,7 @@ func CheckClones(config raftsim.Config, end unit.Time) (detail string, at unit.T
 	// other is the disturbed world. Its failures are ignored: its actions are in no scenario, so that they could not
 	// be reproduced.
 	var other *raftsim.World
-	for reference.HasStepBy(end) {
+	for reference.HasStepBy(end) && reference.Steps() < maxSteps {
 		if rng("clone", meanCloneInterval) == 0 {
 			other = w.Clone()
 			if !rng.CoinFlip("original continues") {

@@ -37,7 +37,7 @@ func TestClonesAreIndependent(t *testing.T) {
 		{"shared", func(n *int) *int { return n }, ClonesAreIndependent},
 		{"forgotten", func(*int) *int { return new(int) }, ClonesAreIndependent},
 	} {
-		c := Case{Config: raftsim.DefaultConfig(3), Length: 3 * unit.Second, Clones: true}
+		c := Case{Config: raftsim.DefaultConfig(3), Length: 3 * unit.Second, Clones: true, MaxCloneSteps: 1000}
 		c.Config.Clients = []raftsim.Client{{
 			Name: "A", Timeout: unit.Second, Think: unit.Range{Min: unit.Millisecond, Max: unit.Millisecond},
 			Workload: &counting{new(int), test.copyCount},

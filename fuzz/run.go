@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 
@@ -188,7 +189,8 @@ func (o *Outcome) check(w *raftsim.World, c *Case, permissions *permission.Check
 		o.failUnexcused(string(v.Name), v.Reason)
 	}
 	if c.Clones && o.Property == "" {
-		if detail, at := CheckClones(c.WithBugApplied().Config, o.At); detail != "" {
+		maxSteps := cmp.Or(c.MaxCloneSteps, math.MaxInt64)
+		if detail, at := checkClones(c.WithBugApplied().Config, o.At, maxSteps); detail != "" {
 			o.failUnexcused(ClonesAreIndependent, detail)
 			o.At = at
 		}

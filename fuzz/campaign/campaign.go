@@ -112,6 +112,7 @@ func (c *Campaign) Step() (*Finding, error) {
 	x.Bug = c.Bug
 	x.CrossCheck = c.CrossCheckEvery > 0 && c.Runs%c.CrossCheckEvery == 0
 	x.Clones = c.testsOwnCode() && c.Runs%clonesEvery == clonesEvery-1
+	x.MaxCloneSteps = maxCloneSteps
 	// A special case may ask for an audit. A mutated one must not inherit it from the corpus.
 	x.Audit = c.testsOwnCode() && ((x.Audit && isSpecial) || c.Runs%auditEvery == 0)
 	c.Core.Apply(&x)
@@ -150,6 +151,10 @@ func (c *Campaign) Step() (*Finding, error) {
 // The intervals, in runs, at which clones are checked, and at which runs other than those for the store are audited.
 // They are prime, so that all kinds of runs get both checks.
 const clonesEvery, auditEvery = 23, 61
+
+// maxCloneSteps limits the check of clones in one run, to about 25 clones. Without it, a few long runs take a tenth of
+// a campaign's time, and reach no further coverage.
+const maxCloneSteps = 1000
 
 // churnEvery is the interval, in runs, between the cases of generate.Churn.
 const churnEvery = 4

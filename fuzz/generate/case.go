@@ -50,12 +50,25 @@ func Case(p *Profile, rng Source) fuzz.Case {
 // settledCase returns a case of c in which all faults stop at faultsEnd, and the cluster must then recover.
 func settledCase(c raftsim.Config, faultsEnd unit.Time) fuzz.Case {
 	c.Schedule = action.Sorted(c.Schedule)
-	addAction(&c, faultsEnd, action.Settle{Within: settleLimit, DrainAfter: randomLoadTime(c.Seed)})
+	addAction(&c, faultsEnd, action.Settle{Within: settleLimit, DrainAfter: loadTime(&c)})
 	return fuzz.Case{Config: c, Length: faultsEnd + settleLimit}
 }
 
-// randomLoadTime returns how long the workloads continue after the faults, or 0 for the whole settleLimit. Each time
-// is four times as long as the previous one and a quarter as likely, so that a campaign spends equally much on each.
+// loadTime returns how long the workloads of c continue after the faults, or 0 for the whole settleLimit.
+func loadTime(c *raftsim.Config) unit.Time {
+	length := randomLoadTime(c.Seed)
+
+	// Each snapshot encodes the whole history, so with frequent snapshots the cost is quadratic in the load's length.
+	const maxFrequentEvery, maxLength = 16, 2 * unit.Second
+	hasFrequentSnapshots := c.Snapshots.Every > 0 && c.Snapshots.Every <= maxFrequentEvery
+	if hasFrequentSnapshots && (length == 0 || length > maxLength) {
+		return maxLength
+	}
+	return length
+}
+
+// randomLoadTime returns a time from 125 ms to 32 s, or 0. Each time is four times as long as the previous one and a
+// quarter as likely, so that a campaign spends equally much on each.
 func randomLoadTime(seed uint64) unit.Time {
 	rng := mix.NewSource(^seed) // randomizeRaftLimits uses the seed itself
 	for length := 125 * ms; length < settleLimit; length *= 4 {
