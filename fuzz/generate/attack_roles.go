@@ -29,6 +29,7 @@ func AcrossRoles(p *Profile, core *Core, rng Source) (fuzz.Case, fuzz.Observer) 
 	standard := raftsim.DefaultConfig(c.Members)
 	c.Network, c.Disk, c.Timing = standard.Network, standard.Disk, longTiming
 	c.Network.Reorder = unit.Always // held messages must not hold up later ones
+	c.Network.Bandwidth = 1_000_000 // only a link that can be busy carries pings
 	c.Schedule = nil
 
 	// Only a disk that returns to an earlier state lets a member's term decrease.
