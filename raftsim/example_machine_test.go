@@ -121,5 +121,5 @@ func TestAccount(t *testing.T) {
 func ExampleConfig_machine() {
 	fmt.Println(firstFailure(100, &Account{Buggy: true}))
 	// Output:
-	// seed 0, event 1652: raftsim: violation (111 operations): StateMachineSafety is violated: the state machine of S2 responds to "add 48" at index 93 with "2226", but another member's responded with "2178"
+	// seed 0, event 1390: raftsim: violation (96 operations): StateMachineSafety is violated: the state machine of S1 responds to "add 70" at index 61 with "2303", but another member's responded with "2233"
 }

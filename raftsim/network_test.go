@@ -175,7 +175,12 @@ func TestSetLink(t *testing.T) {
 			after[way] = max(after[way], e.Time-sent[e.N])
 		}
 	})
-	if longest[0] != 300*unit.Millisecond || longest[1] > 5*unit.Millisecond || after[0] > 5*unit.Millisecond {
+
+	// A message that is sent during an fsync leaves after it.
+	c := DefaultConfig(3)
+	maxSync := c.Disk.Write.Max + c.Disk.Sync.Max
+	isSlow := longest[0] >= 300*unit.Millisecond && longest[0] <= 300*unit.Millisecond+maxSync
+	if usual := c.Network.Latency.Max + maxSync; !isSlow || longest[1] > usual || after[0] > usual {
 		t.Errorf("the slowest took %d ns, the other way %d; afterwards %d", longest[0], longest[1], after[0])
 	}
 }

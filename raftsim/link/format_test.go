@@ -10,7 +10,7 @@ import (
 // in CONTRIBUTING.md. The test does not compare the result of String, which depends on Go's compressor.
 func TestSavedLink(t *testing.T) {
 	const (
-		saved = "#s=2.YtdISS1LzdHkPDD9xSbG9eGTl4EZ3lnBy8EMT93tkw9cfKj8XXODS8Oxtn7GZgMVf7DMIeb8aDDjuu2iejCDZ_6lG2DGRQ2vMCyp0xg5UZCeJGBRjhbkhnpGxQq5iUXZEJnUFGjkogU77uABBAAA___aTpQl"
+		saved = "#s=2.YtdISS1LzdHkPDD9xSZGPf0DNWBG2DRGXTBj_r-DoQcuPlR-m3dEq-FYWz_jwbQbcmCZzisOi8GM_bPKy8EMtwmzeMCMi6LT3LGkTmPkREF6koBFOVqQG-oZFSvkJhZlQ2RSU6CRixbsuIMHEAAA__82VAhX"
 		text  = `castaway 1
 members 3
 client A B cas-counter counter increments 20 think 20ms..80ms

@@ -45,6 +45,6 @@ func Example() {
 	// Output:
 	// in branch 1, S1 leads
 	// 52 responses are equal
-	// left:  2.031523187 s: ann: get n → n=26
-	// right: 2.227010034 s: ann: get n → n=26
+	// left:  2.006501821 s: ann: get n → n=26
+	// right: 2.201988668 s: ann: get n → n=26
 }
