@@ -49,8 +49,8 @@
 //
 // A heartbeat belongs on the first connection, but must not wait there either. If data is queued ahead of a message
 // with [Send.IsHeartbeat], skip that message, and send [PingFor] it on the second connection. If the heartbeat's own
-// entries may take long, or if you can't tell how much is queued, send both. If messages never queue, as in one
-// process, you need no pings.
+// entries may take long, or if you can't tell how much is queued, send both. One waiting ping is enough. If
+// messages never queue, as in one process, you need no pings.
 //
 // # Time and randomness
 //

@@ -33,20 +33,22 @@ func (w *World) sendMessage(from, to raft.ID, m raft.Message) {
 }
 
 // sendHeartbeat sends the heartbeat m, and a ping if m would be late; see "The transport" in package raft. Heartbeats
-// therefore never pile up behind data, and a link without queues carries only the messages of the Raft paper.
+// therefore never pile up, and a link without queues carries only the messages of the Raft paper.
 func (w *World) sendHeartbeat(from, to raft.ID, m raft.Message) {
 	if int(to) > len(w.hosts) {
 		return // the member does not exist
 	}
 
-	if w.network.IsDataHeldUp(w.departure(w.host(from)), from, to) {
-		w.sendMessage(from, to, raft.PingFor(m)) // a later heartbeat reveals any loss
-		return
+	departure := w.departure(w.host(from))
+	isHeldUp := w.network.IsDataHeldUp(departure, from, to)
+	if !isHeldUp { // otherwise, a later heartbeat reveals any loss
+		w.sendMessage(from, to, m)
 	}
 
-	w.sendMessage(from, to, m)
 	carriesData := raft.WireSize(m) > raft.WireSize(&raft.Ping{})
-	if carriesData && w.network.Settings(from, to).Bandwidth > 0 {
+	isSlow := carriesData && w.network.Settings(from, to).Bandwidth > 0
+	// A queue of pings would keep the followers from electing a new leader long after this one has stepped down.
+	if (isHeldUp || isSlow) && !w.network.IsPingWaiting(departure, from, to) {
 		w.sendMessage(from, to, raft.PingFor(m))
 	}
 }

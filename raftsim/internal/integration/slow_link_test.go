@@ -39,6 +39,17 @@ func TestLeaderSurvivesWritesOfAnySize(t *testing.T) {
 	}
 }
 
+// The links can't even carry the heartbeats. Old pings would keep the followers loyal to a leader that is gone.
+func TestPingsDoNotPileUp(t *testing.T) {
+	runLines(t, "timing election 1s..2s heartbeat 50ms; at 1s link S1 > S2 S3 bandwidth 700B; run 10s; "+
+		"expect count message-delivered of Ping 1..", func(e *trace.Event) {
+		isPing := e.Kind == trace.MessageDelivered && raft.KindOf(e.Message) == raft.KindPing
+		if delay := e.Time - e.Sent; isPing && delay > unit.Second/2 {
+			t.Fatalf("the ping that was sent at %v takes %v", e.Sent, delay)
+		}
+	})
+}
+
 // Figure 2 has no pings, and the lessons show every message.
 func TestNoPingsWithoutQueues(t *testing.T) {
 	runLines(t, "client A register r value-size 64KiB think 20ms; at 100ms crash S3; at 1s restart S3; run 2s; "+

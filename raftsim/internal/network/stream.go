@@ -19,6 +19,8 @@ type stream struct {
 	bandwidth int64
 	// retransmitsUntil is when all lost packets have been sent again.
 	retransmitsUntil unit.Time
+	// pingWaitsUntil is when the transmission of the latest ping begins.
+	pingWaitsUntil unit.Time
 }
 
 // IsData reports whether m travels on the data stream. That includes empty appends and chunks, which must stay behind
@@ -62,6 +64,9 @@ func (l *link) isFull(now unit.Time, s *stream) bool {
 func (n *Network) arrivalTime(now unit.Time, l *link, s *stream, key random.Key, m raft.Message) unit.Time {
 	at, settings := now, &l.settings
 	if settings.Bandwidth > 0 {
+		if key.Kind == raft.KindPing {
+			s.pingWaitsUntil = s.busyUntil
+		}
 		at = l.transmit(now, s, raft.WireSize(m))
 	}
 	if settings.PacketLoss > 0 {
@@ -138,6 +143,11 @@ func retransmissionDelay(seed uint64, settings *action.Link, size int, idle unit
 func (n *Network) IsDataHeldUp(now unit.Time, from, to raft.ID) bool {
 	s := &n.link(from, to).data
 	return max(s.busyUntil, s.retransmitsUntil) > now
+}
+
+// IsPingWaiting reports whether the link from→to has a ping that it has not begun to transmit.
+func (n *Network) IsPingWaiting(now unit.Time, from, to raft.ID) bool {
+	return n.link(from, to).control.pingWaitsUntil > now
 }
 
 // QueuedData reports whether data waits to be transmitted on the link from→to, and for which bandwidth it was queued.
