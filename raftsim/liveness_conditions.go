@@ -59,6 +59,9 @@ func (w *World) deadlineExemption() string {
 		// The leader may accept only one of the probes that the members forward together, each time they are repeated.
 		needed = max(needed, 2*unit.Time(len(majority))*timing.Election.Max)
 	}
+	if w.excuse != "" { // a corrupted store is noticed only when the members next compare their hashes
+		needed = max(needed, 2*w.config.CorruptCheckTime)
+	}
 
 	hadLeader := t.hasQuorum && !s.isInSecondHalf(t.start) && w.host(t.leader).transferTo == 0
 	if !hadLeader {

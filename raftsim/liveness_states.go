@@ -1,6 +1,7 @@
 package raftsim
 
 import (
+	"bytes"
 	"fmt"
 	"slices"
 
@@ -51,7 +52,7 @@ func (w *World) compareWithLeader(id raft.ID, c *stateComparison) {
 	case !w.hasSettledState(state, leaderState):
 		w.checkUserState(index, [2]raft.ID{id, leaderID}, [2]*machine.Machine{state, leaderState})
 		c.unmet = append(c.unmet, fmt.Sprintf("%s has a different state than %s", raft.Name(id), raft.Name(leaderID)))
-	case w.excuse != "" && state.Store().Hash() != leaderState.Store().Hash(): // only after a fault beyond the model
+	case w.excuse != "" && !haveSameHistory(state, leaderState): // only a fault beyond the model can cause that
 		c.corrupted = append(c.corrupted, id)
 	}
 
@@ -60,6 +61,15 @@ func (w *World) compareWithLeader(id raft.ID, c *stateComparison) {
 			c.unmet = append(c.unmet, text)
 		}
 	}
+}
+
+// haveSameHistory reports whether the stores of a and b have the same versions of all keys. Their hashes cover only the
+// newest versions, and so miss a corrupted value that has been overwritten.
+func haveSameHistory(a, b *machine.Machine) bool {
+	var savedA, savedB bytes.Buffer
+	_ = a.Store().Save(&savedA) // writing to memory can't fail
+	_ = b.Store().Save(&savedB)
+	return bytes.Equal(savedA.Bytes(), savedB.Bytes())
 }
 
 // stateAfter returns the state machine that the running member id will have once it has applied the committed log up

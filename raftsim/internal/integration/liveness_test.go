@@ -311,6 +311,8 @@ func TestSettledComparesStatesUnderLoad(t *testing.T) {
 		{corrupt + load + "snapshots every 2 keep 1", "S3 has a different state than S1"},
 		{corrupt + load + "at 2s link S3 latency 40ms", "S3 has a different state than S1"},
 		{corrupt + load + "corrupt-check-time 500ms", "the store of S3 differs"},
+		{corrupt + "at 1.5s client you put x 2; " + load, "the store of S3 differs"},
+		{corrupt + load + "corrupt-check-time 30s", "use at least settle 61s"},
 		{load + distant, "the state of S3 was not compared"},
 	} {
 		for seed := 1; seed <= 3; seed++ {
