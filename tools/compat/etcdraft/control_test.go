@@ -61,6 +61,36 @@ func loadScenario(seed uint64) string {
 	return strings.Join(append(lines, actions...), "\n")
 }
 
+// thinLinkScenario generates a long run on lossless links. Its values have 250 B to 250 kB, and each takes about as
+// long to transmit as an election timeout lasts. The writes need at most half of the bandwidth.
+func thinLinkScenario(seed uint64) string {
+	rng := mix.NewSource(seed)
+	pick := func(options ...string) string { return mix.Pick(rng, "option", options...) }
+
+	valueSize := mix.Pick(rng, "value size", 250, 500, 750, 1000, 2000, 16_000, 64_000, 250_000)
+	transmissionMillis := 100 + rng("transmission time", 300)
+	// Below 4 kB/s, the heartbeats alone would take much of the link.
+	bandwidth := max(4000, valueSize*1000/transmissionMillis)
+
+	lines := []string{
+		"castaway 1",
+		fmt.Sprint("members ", mix.Pick(rng, "members", 3, 3, 5)),
+		"rules " + pick("etcd", "etcd", "etcd no-pre-vote"),
+		"timing election 150ms..300ms heartbeat 50ms",
+		"snapshots every 0", // the adapter would send a snapshot in one message
+		fmt.Sprintf("client A register r keys 10 writes 100%% value-size %dB think %dms timeout 5s endpoint %s",
+			valueSize, (2+rng("think", 3))*transmissionMillis, pick("S1", "leader", "S2")),
+		"at 0s timeout S1",
+	}
+	if rng.OneInThree("outage") { // S3 returns far behind, and has a minute to catch up
+		lines = append(lines, "at 1s crash S3", fmt.Sprintf("at 40s link S3 bandwidth %dB", bandwidth),
+			"at 40s restart S3", "at 100s mark steady", "run 110s")
+	} else {
+		lines = append(lines, fmt.Sprintf("network bandwidth %dB", bandwidth), "at 2s mark steady", "run 60s")
+	}
+	return strings.Join(lines, "\n")
+}
+
 // performance is what a cluster has achieved in a run.
 type performance struct {
 	// lag is the most committed entries that a running member lacked.
@@ -139,6 +169,16 @@ func TestNotFarWorseThanEtcd(t *testing.T) {
 	t.Parallel()
 	for i := range uint64(*runs) {
 		if report := compareWithControl(t, loadScenario(*seed<<32+i), ours); report != "" {
+			t.Errorf("scenario %d:\n%s", i, report)
+		}
+	}
+}
+
+// Thin links show what short runs on fast ones can't: heartbeats that wait behind data, and queues that build up.
+func TestNotFarWorseThanEtcdOnThinLinks(t *testing.T) {
+	t.Parallel()
+	for i := range uint64(*runs / 10) { // these runs are much longer
+		if report := compareWithControl(t, thinLinkScenario(*seed<<32+i), ours); report != "" {
 			t.Errorf("scenario %d:\n%s", i, report)
 		}
 	}
