@@ -43,6 +43,14 @@ var faultComparisons = []faultComparison{
 		"clients at the leader":    {2.7, 2.6, 3.3, true},
 		"clients at that follower": {204, 204, 207, true},
 	}},
+	{"distant-reads", 5, experiment.Latency, map[string]etcdResult{
+		"clients at the leader": {384, 381, 384, true},
+		"clients at a follower": {787, 786, 789, true},
+	}},
+	{"frozen-leader", 5, experiment.WriteGap, map[string]etcdResult{
+		"clients at a follower, timeout 10 s": {5000, 1000, 5000, false},
+		"clients anywhere, timeout 1 s":       {2100, 1000, 3100, true},
+	}},
 	{"packet-loss", 5, experiment.TailLatency, map[string]etcdResult{
 		"no fault": {7.3, 6, 8.6, false},
 		"loss 1%":  {11, 9, 12, true},
