@@ -90,7 +90,9 @@ func (c *chaos) startAll() {
 
 // run performs random operations and returns the first violation, or "".
 func (c *chaos) run(steps int) string {
-	for range steps {
+	defer func() { c.isBusy = false }()
+	for step := range steps {
+		c.isBusy = step%5 == 4 // pings replace a fifth of the heartbeats
 		operations[weightedOperations[c.choose("operation", len(weightedOperations))]].do(c)
 		if len(c.inflight) > 50 {
 			c.dropAny()

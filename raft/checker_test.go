@@ -34,7 +34,7 @@ import (
 //	RefusedNeverHappens   a refused proposal is never applied
 //	AppliedOnce           a proposal is applied at most once, as it was made
 //	MonotonicMatch        a leader's match for one incarnation of a follower never decreases
-//	HeartbeatIsSpare      a heartbeat, which the transport may skip, carries no pipelined entries
+//	HeartbeatIsSkippable  a heartbeat, which the transport may skip, carries no pipelined entries
 //	WakeInFuture          Output.Wake is later than the current time
 type checker struct {
 	// initial is the configuration of the empty log.
@@ -342,7 +342,7 @@ func (ch *checker) checkHeartbeat(m *member, s raft.Send) {
 	}
 	for _, f := range m.node.State().Followers {
 		if f.ID == s.To && f.State != "probe" {
-			ch.violated("HeartbeatIsSpare", "S%d pipelines %s to S%d in a heartbeat", m.id, describeEntries(x.Entries), s.To)
+			ch.violated("HeartbeatIsSkippable", "S%d pipelines %s to S%d in a heartbeat", m.id, describeEntries(x.Entries), s.To)
 		}
 	}
 }

@@ -39,7 +39,7 @@
 // A member must not send a vote or an acknowledgement before the state behind it is durable. Every write therefore
 // has a number, counted from 1 in each incarnation of the member, and every send names in After the write that it
 // must wait for. The driver reports completed writes with the input Written. It may send a message late, even in a
-// later term, but always unchanged.
+// later term, but always unchanged. Only a heartbeat may be replaced, as the next section explains.
 //
 // # The transport
 //
@@ -49,7 +49,7 @@
 //
 // A heartbeat belongs on the first connection, but must not wait there either. If data is queued ahead of a message
 // with [Send.IsHeartbeat], skip that message, and send [PingFor] it on the second connection. If the heartbeat's own
-// entries may take long, or if you can't tell how much is queued, send both. One waiting ping is enough. If
+// entries may take long, or if you can't tell how much is queued, send both. Let at most one ping wait. If
 // messages never queue, as in one process, you need no pings.
 //
 // # Time and randomness

@@ -183,13 +183,13 @@ func (n *Node) startRound() {
 	replacesHeartbeat := true
 	for i := range n.lead.progress {
 		p := &n.lead.progress[i]
-		isSkipped := n.lead.round-p.ackedRound > maxUnackedRounds
-		if isSkipped || p.awaitsReply { // only a real heartbeat repeats a probe
+		if n.lead.round-p.ackedRound > maxUnackedRounds {
 			replacesHeartbeat = false
+			continue
 		}
-		if !isSkipped {
-			n.sendHeartbeat(p)
-		}
+
+		replacesHeartbeat = replacesHeartbeat && !p.awaitsReply // only a real heartbeat repeats a probe
+		n.sendHeartbeat(p)
 	}
 	if replacesHeartbeat {
 		n.lead.nextHeartbeat = n.now + n.config.HeartbeatInterval

@@ -342,6 +342,9 @@ func (s *script) printStep(m *member, before raft.State, out *raft.Output) {
 		if x.After > 0 {
 			after = fmt.Sprintf(" (after #%d)", x.After)
 		}
+		if x.IsHeartbeat && s.c.isBusy {
+			after += " (replaced by a ping)"
+		}
 		s.printDetail("%v sends %s %s%s", m, memberName(x.To), describe(x.Message), after)
 	}
 	if out.Installed != nil {
