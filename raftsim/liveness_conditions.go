@@ -59,7 +59,7 @@ func (w *World) deadlineExemption() string {
 		// The leader may accept only one of the probes that the members forward together, each time they are repeated.
 		needed = max(needed, 2*unit.Time(len(majority))*timing.Election.Max)
 	}
-	if w.excuse != "" { // a corrupted store is noticed only when the members next compare their hashes
+	if w.safety.StoresMayDiffer() { // the members notice that only when they next compare their hashes
 		needed = max(needed, 2*w.config.CorruptCheckTime)
 	}
 

@@ -21,6 +21,17 @@ type stateComparison struct {
 	skipped []raft.ID
 }
 
+// describeUnawareMembers describes the connected members that do not know their leader.
+func (w *World) describeUnawareMembers() (list []string) {
+	t := &w.settle.tenure
+	for _, id := range t.connected {
+		if r := w.Replica(id); r != nil && r.Node().Leader() != t.leader {
+			list = append(list, fmt.Sprintf("%s does not know that %s leads", raft.Name(id), raft.Name(t.leader)))
+		}
+	}
+	return list
+}
+
 // compareStates compares each connected member with the leader, after the same entries. As a side effect, it reports a
 // violation if their copies of Config.Machine differ.
 func (w *World) compareStates() (c stateComparison) {
@@ -36,10 +47,6 @@ func (w *World) compareWithLeader(id raft.ID, c *stateComparison) {
 	r, leader := w.Replica(id), w.Replica(leaderID)
 	if r == nil {
 		c.skipped = append(c.skipped, id)
-		return
-	}
-	if r.Node().Leader() != leaderID {
-		c.unmet = append(c.unmet, fmt.Sprintf("%s does not know that %s leads", raft.Name(id), raft.Name(leaderID)))
 		return
 	}
 
@@ -103,9 +110,9 @@ func (w *World) committedEntry(i raft.Index) (raft.Entry, bool) {
 	return raft.Entry{}, false
 }
 
-// describeReservations describes what keeps a settled cluster from being in perfect order, given the comparison of its
-// members. None of it violates Liveness: only an operator can disarm an alarm, or repair a store.
-func (w *World) describeReservations(c *stateComparison) (list []string) {
+// describeCaveats describes the alarms of a settled cluster, and the members that are not known to agree with their
+// leader. None of that violates Liveness: only an operator can disarm an alarm, or repair a store.
+func (w *World) describeCaveats(c *stateComparison) (list []string) {
 	alarms := w.Replica(w.settle.tenure.leader).Machine().Alarms()
 	isRaised := func(alarm kv.Alarm) bool {
 		return slices.ContainsFunc(alarms, func(a kv.MemberAlarm) bool { return a.Alarm == alarm })
@@ -121,7 +128,7 @@ func (w *World) describeReservations(c *stateComparison) (list []string) {
 		list = append(list, "the store of "+raft.Name(id)+" differs from the leader's")
 	}
 	for _, id := range c.skipped {
-		list = append(list, "the state of "+raft.Name(id)+" was not compared, because it lags behind")
+		list = append(list, "the state of "+raft.Name(id)+" could not be compared with the leader's")
 	}
 	return list
 }

@@ -33,7 +33,7 @@ func (w *World) sendMessage(from, to raft.ID, m raft.Message) {
 }
 
 // sendHeartbeat sends the heartbeat m, and a ping if m would be late; see "The transport" in package raft. Heartbeats
-// therefore never pile up, and a link without queues carries only the messages of the Raft paper.
+// therefore never pile up, and a link with unlimited bandwidth and no packet loss carries no pings.
 func (w *World) sendHeartbeat(from, to raft.ID, m raft.Message) {
 	if int(to) > len(w.hosts) {
 		return // the member does not exist

@@ -53,6 +53,8 @@ type settleCheck struct {
 	isSettled  bool
 	relapse    string
 	relapsedAt unit.Time
+	// hasSkippedMembers is set if the result says that a member could not be compared with the leader.
+	hasSkippedMembers bool
 	// unmetAt is the last time at which a requirement was not met.
 	unmetAt unit.Time
 	// result is the verdict so far, or nil. While the check runs, it can only be trace.Settled.
@@ -172,7 +174,11 @@ func (w *World) concludeSettle(waiting []string) bool {
 	mayEnd := isOver || (isStable && s.relapse == "" && w.isDrained())
 
 	// Comparing the members' states is costly, so that happens only when it decides something.
-	if len(waiting) == 0 && (mayEnd || (isStable && !s.isSettled)) {
+	isComparisonDue := mayEnd || (isStable && (!s.isSettled || s.hasSkippedMembers))
+	if len(waiting) == 0 && isComparisonDue {
+		waiting = w.describeUnawareMembers()
+	}
+	if len(waiting) == 0 && isComparisonDue {
 		comparison := w.compareStates()
 		if waiting = comparison.unmet; len(waiting) == 0 {
 			w.recordRequirementsMet(&comparison, isOver, isStable)
@@ -201,15 +207,17 @@ func (w *World) recordRequirementsMet(comparison *stateComparison, isOver, isSta
 	s := &w.settle
 	s.isSettled = true
 	hadTrouble := s.relapse != "" || (s.deposed > 0 && !isStable)
+	completesComparison := s.hasSkippedMembers && len(comparison.skipped) == 0
 
 	switch {
-	case s.result != nil: // the earlier result stands
+	case s.result != nil && !completesComparison: // the earlier result stands
 	case hadTrouble && !isOver: // only the time limit decides
 	case hadTrouble && s.isInSecondHalf(s.unmetAt):
 		const tooShort = "it has not been stable for long; use a longer settle"
 		w.failSettle(nil, cmp.Or(s.exemption, s.overloadExemption(), tooShort))
 	default:
 		s.overload, s.isCongested = "", false // a queue from catching up must not excuse later failures
+		s.hasSkippedMembers = len(comparison.skipped) > 0
 		w.traceSettled(comparison)
 	}
 }
@@ -271,7 +279,7 @@ func (w *World) setSettleResult(e trace.Event) {
 func (w *World) traceSettled(comparison *stateComparison) {
 	t := &w.settle.tenure
 	e := trace.Event{Kind: trace.Settled, Member: t.leader, Index: t.reached, N: uint64(w.now)}
-	e.Reason = strings.Join(w.describeReservations(comparison), ", and ")
+	e.Reason = strings.Join(w.describeCaveats(comparison), ", and ")
 	if others := without(t.config.Members(), t.connected); len(others) > 0 {
 		e.Err = errors.New("without " + raft.Names(others))
 	}

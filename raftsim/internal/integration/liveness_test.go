@@ -254,6 +254,7 @@ func TestLivenessKeepsCheckingUnderLoad(t *testing.T) {
 		{settle + "rules etcd no-pre-vote; at 1s flap 7s S3 | S1 S2", nil, "it had settled, but at 8."},
 		{settle, after(late, abdicates), "have ended, but 6 working leaders were deposed"},
 		{settle, after(20*time.Second, abdicates), "it had settled, but at 20."},
+		// Without any fault, the check of Responsiveness might notice the handovers first.
 		{"at 500ms pause S3; " + settle + load + "batch 8", abdicatesUnderLoad, "have ended, but 6 working leaders were deposed"},
 		{settle + load + "at 1s crash S3", after(late, ignores[*raft.ForwardProposal]), "majority, but no write at S2"},
 		{settle + load + "network bandwidth 1MiB", after(late, ignores[*raft.ReadIndex]), "have ended, but no read at S2"},
@@ -313,7 +314,8 @@ func TestSettledComparesStatesUnderLoad(t *testing.T) {
 		{corrupt + load + "corrupt-check-time 500ms", "the store of S3 differs"},
 		{corrupt + "at 1.5s client you put x 2; " + load, "the store of S3 differs"},
 		{corrupt + load + "corrupt-check-time 30s", "use at least settle 61s"},
-		{load + distant, "the state of S3 was not compared"},
+		{corrupt + "at 1.5s client you put x 2; " + strings.Replace(load, "3s", "3s drain-after 1s", 1) + distant, "S3 differs"},
+		{load + distant, "the state of S3 could not be compared"},
 	} {
 		for seed := 1; seed <= 3; seed++ {
 			lines := fmt.Sprintf("seed %d; %s", seed, test[0])

@@ -28,6 +28,9 @@ func (c *Checker) AppliedIndex() raft.Index { return raft.Index(c.applied.Len())
 // corrupted a store, a difference is not a violation of Raft.
 func (c *Checker) SetStoresMayDiffer(mayDiffer bool) { c.storesMayDiffer = mayDiffer }
 
+// StoresMayDiffer reports whether a fault has corrupted a store.
+func (c *Checker) StoresMayDiffer() bool { return c.storesMayDiffer }
+
 // Applied records that member id has applied entry a. It checks StateMachineSafety: no two members apply different
 // entries at the same index, or get different results.
 func (c *Checker) Applied(id raft.ID, a *replica.AppliedEntry) *trace.Violation {
