@@ -53,7 +53,7 @@ func (t *ageTable) add(c *Config, revision kv.Revision) {
 		marks = marks[:n-1]
 	}
 
-	expired := t.revisionAt(now.Add(-age))
+	expired := t.revisionAt(now.Add(-c.scheduledAge()))
 	marks = append(marks, ageMark{now, revision})
 	marks = slices.DeleteFunc(marks, func(m ageMark) bool { return m.Revision < expired })
 	t.marks.Store(&marks)

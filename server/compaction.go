@@ -1,27 +1,30 @@
 package server
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"math"
 	"slices"
 	"sort"
+	"sync/atomic"
 	"time"
 
 	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/kv/mvcc"
 	"github.com/castaway-kv/castaway/server/internal/throttle"
 )
 
 // Compaction says how much history a node keeps. Current values always stay, however old they are. Set one field at
 // most.
 //
-// The zero value keeps the last 10,000 revisions, or fewer if they are large: when the history exceeds both 8 MiB and
-// twice the size of the current values, it is cut to half of that. A watch that lags can hold back 128 MiB more.
+// All other history is optional, and is limited by its size: when it exceeds both 8 MiB and twice the size of the
+// current values, it is cut to half of that. The zero value keeps only such history. A watch that lags can hold back
+// 128 MiB more.
 //
-// The node compacts as it is written to, so short-lived programs need no other setting. History that it need not keep
-// never makes a write fail: the node discards it first, and disarms the alarm NOSPACE.
+// The node compacts as it is written to, and a second after the last write, so short-lived programs need no other
+// setting. Optional history gives way when the quota or the disk runs short, and the node then disarms the alarm
+// NOSPACE.
 type Compaction struct {
 	// Age keeps at least the history of that time, as etcd's --auto-compaction-mode=periodic does. The node notes the
 	// time ten times per Age, or per hour, so it may have to keep that much more.
@@ -32,12 +35,18 @@ type Compaction struct {
 	KeepAll bool
 }
 
-// Optional history is what a Compaction does not guarantee to keep. These are its limits.
+// Optional history is what a Compaction does not guarantee to keep. Its budget is at least minHistoryBytes, and a reader
+// can make it exceed the budget by maxReaderBytes.
 const (
-	defaultRevisions = 10_000
-	minHistoryBytes  = 8 << 20
-	maxWatchedBytes  = 128 << 20
+	minHistoryBytes = 8 << 20
+	maxReaderBytes  = 128 << 20
 )
+
+// historyBudget returns how much optional history a store may have, if the rest of it has the given size.
+func historyBudget(required int64) int64 { return max(minHistoryBytes, 2*required) }
+
+// idleCheckDelay is how soon after a change the node checks its history, even if no write follows.
+const idleCheckDelay = time.Second
 
 func (c Compaction) validate() error {
 	hasOneField := slices.Contains([]Compaction{{Age: c.Age}, {Revisions: c.Revisions}, {KeepAll: true}}, c)
@@ -61,12 +70,47 @@ func (c Compaction) appliesTo(request kv.Request) bool {
 type compactor struct {
 	// log is throttled, because a short retention makes compactions frequent.
 	log *throttle.Log
-	// busy holds a token while a goroutine makes space. It guards the fields below.
-	busy chan struct{}
-	// checked is the status when limitHistory last looked at the store.
-	checked Status
-	// attempt is the last one that has failed to free disk space.
+	// isDue makes the next write check the history. That visits all watch streams, which is too slow for every write.
+	isDue atomic.Bool
+	// idleCheck holds a token while checkWhenIdle has a reason to check the history.
+	idleCheck chan struct{}
+	// checked describes the store when the last check became due. Node.mu guards it.
+	checked historyState
+
+	// busy holds a token while a goroutine makes space. It guards attempt, the last one that has failed to free disk
+	// space.
+	busy    chan struct{}
 	attempt failedAttempt
+}
+
+// historyState has the figures of a store whose change can make a compaction due.
+type historyState struct {
+	size, obsoleteBytes int64
+	compacted           kv.Revision
+}
+
+// noteChange schedules the checks of the history after the store has changed. The caller must hold Node.mu.
+func (c *compactor) noteChange(store *mvcc.Store) {
+	c.scheduleIdleCheck()
+
+	// The history may exceed its budget by this much before a write notices. A deletion hardly grows the store, so the
+	// bytes that it makes obsolete count too. They decrease when the memory of a compaction has been freed.
+	now := historyState{store.Size(), store.ObsoleteBytes(), store.Compacted()}
+	slack := now.size / 16
+	hasGrown := now.size-c.checked.size >= slack
+	obsoleteChange := now.obsoleteBytes - c.checked.obsoleteBytes
+	if hasGrown || max(obsoleteChange, -obsoleteChange) >= slack || now.compacted != c.checked.compacted {
+		c.checked = now
+		c.isDue.Store(true)
+	}
+}
+
+// scheduleIdleCheck makes checkWhenIdle check the history.
+func (c *compactor) scheduleIdleCheck() {
+	select {
+	case c.idleCheck <- struct{}{}:
+	default: // a check is already pending
+	}
 }
 
 // failedAttempt is the state in which freeDisk has failed.
@@ -109,14 +153,25 @@ func (n *Node) oldestRetained() kv.Revision {
 	return n.status.Load().Revision - kv.Revision(n.config.Compaction.Revisions)
 }
 
-// historyLength returns how many small revisions a write leaves when it compacts. That happens at twice as many.
-func (n *Node) historyLength() kv.Revision {
-	length := kv.Revision(cmp.Or(n.config.Compaction.Revisions, defaultRevisions))
-	if n.config.wasm {
-		return length
+// oldestScheduled returns the first revision that compactEvery keeps.
+func (n *Node) oldestScheduled() kv.Revision {
+	if age := n.config.scheduledAge(); age > 0 {
+		return n.ages.revisionAt(time.Now().Add(-age))
 	}
-	// etcd compacts only every five minutes, so its clients expect to list and then watch even with a retention of 1.
-	return max(length, 1000)
+	return n.oldestRetained()
+}
+
+// scheduledAge returns how old the history must be for compactEvery to discard it, or 0 without Compaction.Age.
+//
+// etcd compacts once per period, which is the retention or an hour, whichever is shorter. It uses a revision that it
+// has noted up to a tenth of a period too early. So just before a compaction, it has 1.1 periods beyond the retention.
+func (c *Config) scheduledAge() time.Duration {
+	age := c.Compaction.Age
+	if !c.etcdSchedule {
+		return age
+	}
+	period := min(age, time.Hour)
+	return max(age, age+period+period/10) // the sum overflows for the longest durations
 }
 
 // oldestWatched returns the first revision that a watcher needs, also for PrevKV. The caller must hold n.mu.
@@ -136,48 +191,56 @@ func (n *Node) planCompaction(growth int64) kv.Revision {
 		return 0
 	}
 
+	budget := min(historyBudget(required), room/2)
+	if n.config.etcdSchedule && !n.isDiskSmall() {
+		if optional < room { // until the write would exceed the quota, only the timer compacts
+			return 0
+		}
+		budget = room / 2
+	}
+	if optional <= budget {
+		return 0
+	}
+
+	// bytesFrom returns how much optional history a compaction at a revision leaves.
+	bytesFrom := func(revision kv.Revision) int64 { return optional - store.CompactableBytes(min(revision, retained)) }
 	// revisionLeaving returns the first revision at which a compaction leaves at most that much optional history.
 	revisionLeaving := func(bytes int64) kv.Revision {
 		return oldest + kv.Revision(sort.Search(int(retained-oldest), func(i int) bool {
-			return optional-store.CompactableBytes(oldest+kv.Revision(i)) <= bytes
+			return bytesFrom(oldest+kv.Revision(i)) <= bytes
 		}))
 	}
-	budget := max(minHistoryBytes, 2*required)
-	if limit := min(room/2, budget+maxWatchedBytes); optional > limit {
-		return revisionLeaving(limit / 2)
+
+	// Readers keep the revisions that they still need, unless that takes too much space.
+	needed := min(retained, n.oldestWatched())
+	if limit := min(room/2, budget+maxReaderBytes); bytesFrom(needed) > limit {
+		needed = revisionLeaving(limit / 2)
 	}
 
-	// The other rules spare the watchers, and apply only if enough remains to be discarded.
-	unwatched := min(retained, n.oldestWatched())
-	if optional > budget && store.CompactableBytes(unwatched) >= budget/2 {
-		return min(unwatched, revisionLeaving(budget/2))
+	// Each compaction copies the history that remains, so a small gain is only worth it if the write needs the space.
+	if optional < room && store.CompactableBytes(needed) < budget/2 {
+		n.compactor.scheduleIdleCheck() // the readers may finish without another write
+		return 0
 	}
-	length := n.historyLength()
-	if target := min(unwatched, store.Revision()-length); target-oldest >= length {
-		return target
-	}
-	return 0
+	return min(needed, revisionLeaving(budget/2))
 }
 
 // limitHistory compacts the history if that is due, unless another goroutine is at it. Each write calls it first.
 func (n *Node) limitHistory(ctx context.Context) {
 	c := &n.compactor
+	if !c.isDue.Load() {
+		return
+	}
 	select {
 	case c.busy <- struct{}{}:
 	default:
+		c.scheduleIdleCheck() // the other goroutine may have checked before the last change
 		return
 	}
 
-	// A plan visits all watch streams, which would be too slow for every write.
-	const checks = 16
-	now := n.status.Load()
-	hasGrown := now.Size-c.checked.Size >= now.Size/checks
-	hasAged := now.Revision-c.checked.Revision >= n.historyLength()/checks
 	var target kv.Revision
-	if hasGrown || hasAged || now.Compacted != c.checked.Compacted {
-		c.checked = *now
-		n.locked(func() { target = n.planCompaction(0) })
-	}
+	c.isDue.Store(false)
+	n.locked(func() { target = n.planCompaction(0) })
 	if target == 0 {
 		<-c.busy
 		return
@@ -185,6 +248,26 @@ func (n *Node) limitHistory(ctx context.Context) {
 
 	// After an error, a later write tries again.
 	_ = c.runAndRelease(ctx, func(ctx context.Context) error { return n.compact(ctx, target) })
+}
+
+// checkWhenIdle limits the history after the last write, such as a large deletion or the expiry of a lease, until the
+// node stops. It has no timer running while the store is unchanged and within its budget.
+func (n *Node) checkWhenIdle() {
+	for {
+		select {
+		case <-n.stopped:
+			return
+		case <-n.compactor.idleCheck:
+		}
+
+		select {
+		case <-n.stopped:
+			return
+		case <-time.After(idleCheckDelay):
+		}
+		n.compactor.isDue.Store(true)
+		n.limitHistory(context.Background())
+	}
 }
 
 // compact discards the history before a revision, unless that has been done.
@@ -316,8 +399,12 @@ func (n *Node) disarmNoSpace(ctx context.Context) error {
 	return nil
 }
 
-// startCompactionTimer also applies etcd's settings to an idle store, at etcd's intervals.
-func (n *Node) startCompactionTimer() {
+// startCompactionTimers starts the compactions that no write triggers. Those of etcd's settings have etcd's intervals.
+func (n *Node) startCompactionTimers() {
+	if !n.config.Compaction.KeepAll {
+		n.workers.Go(n.checkWhenIdle)
+	}
+
 	switch c := n.config.Compaction; {
 	case c.Revisions > 0:
 		n.workers.Go(func() { n.compactEvery(5*time.Minute, func() {}) })
@@ -341,7 +428,7 @@ func (n *Node) compactEvery(interval time.Duration, noteTime func()) {
 		}
 
 		var target kv.Revision
-		n.locked(func() { target = min(n.oldestRetained(), n.oldestWatched()) })
+		n.locked(func() { target = min(n.oldestScheduled(), n.oldestWatched()) })
 		_ = n.compact(context.Background(), target) // it logs its errors
 
 		// While the alarm fails the health checks, no write may come that would disarm it.

@@ -3,6 +3,7 @@ package server
 import (
 	"context"
 	"errors"
+	"fmt"
 	"iter"
 	"strings"
 	"sync"
@@ -12,6 +13,7 @@ import (
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/watch"
+	"github.com/castaway-kv/castaway/server/internal/files"
 )
 
 var document = strings.Repeat("x", 100_000)
@@ -72,20 +74,135 @@ func TestHistoryFailsNoConcurrentWrite(t *testing.T) {
 	writers.Wait()
 }
 
-func TestDefaultHistoryIsBounded(t *testing.T) {
-	n := open(t, Config{Limits: Limits{Quota: -1}})
-	for range 3 * defaultRevisions {
-		put(t, n, "k", "")
+func TestHistoryIsLimitedByBytes(t *testing.T) {
+	for _, c := range []Compaction{{}, {Revisions: 10}} {
+		n := open(t, Config{Limits: Limits{Quota: -1}, Compaction: c})
+		for range 25_000 {
+			put(t, n, "k", "")
+		}
+		if s := n.Status(); s.Compacted > 0 {
+			t.Errorf("%+v: a store of %d bytes is compacted at revision %d", c, s.Size, s.Compacted)
+		}
+
+		for range 200 {
+			put(t, n, "doc", document)
+		}
+		if size := n.Status().Size; size < minHistoryBytes/2 || size > minHistoryBytes+2<<20 {
+			t.Errorf("%+v: the store has %d bytes", c, size)
+		}
 	}
-	if s := n.Status(); s.Compacted < defaultRevisions || s.Revision-s.Compacted < defaultRevisions {
-		t.Errorf("revisions %d to %d are kept", s.Compacted, s.Revision)
+}
+
+// putDocuments writes keys with the prefix "doc/" and values of 100 kB, and attaches them to a lease unless that is 0.
+func putDocuments(t *testing.T, n *Node, count int, lease kv.LeaseID) {
+	t.Helper()
+	for i := range count {
+		mustDo(t, n, kv.PutRequest{Key: fmt.Sprintf("doc/%04d", i), Value: document, Lease: lease})
 	}
-	for range 200 {
+}
+
+func mustDo(t *testing.T, n *Node, request kv.Request) kv.Response {
+	t.Helper()
+	response, err := n.Do(t.Context(), request)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return response
+}
+
+func TestDeletedDataIsFreed(t *testing.T) {
+	deleteAll := kv.DeleteRangeRequest{Span: kv.Prefix("doc/")}
+	for name, remove := range map[string]func(*testing.T, *Node) *Node{
+		"by the next write": func(t *testing.T, n *Node) *Node {
+			mustDo(t, n, deleteAll)
+			put(t, n, "k", "")
+			return n
+		},
+		"without a write": func(t *testing.T, n *Node) *Node {
+			mustDo(t, n, deleteAll)
+			time.Sleep(2 * idleCheckDelay)
+			return n
+		},
+		"after a lease has expired": func(_ *testing.T, n *Node) *Node {
+			time.Sleep(10*time.Second + 2*idleCheckDelay)
+			return n
+		},
+		"after a restart": func(t *testing.T, n *Node) *Node {
+			mustDo(t, n, deleteAll)
+			_ = n.Close()
+			n = open(t, n.config)
+			time.Sleep(2 * idleCheckDelay)
+			return n
+		},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			n := open(t, Config{Dir: t.TempDir(), NoSync: true})
+			mustDo(t, n, kv.LeaseGrantRequest{ID: 1, TTL: 10})
+			putDocuments(t, n, 200, 1)
+
+			n = remove(t, n)
+			synctest.Wait()
+			if size, onDisk := n.Status().Size, bytesIn(n.config.Dir); max(size, onDisk) > minHistoryBytes {
+				t.Errorf("%s: the store has %d bytes, and its directory %d", name, size, onDisk)
+			}
+		})
+	}
+}
+
+// The history is far above the budget of other nodes, but etcd would still have it after the time isKept.
+func TestEtcdSchedule(t *testing.T) {
+	for c, after := range map[Compaction]struct{ isKept, isGone time.Duration }{
+		{Revisions: 1}:        {299 * time.Second, 301 * time.Second},
+		{Age: time.Minute}:    {125 * time.Second, 140 * time.Second},
+		{Age: 10 * time.Hour}: {11 * time.Hour, 12 * time.Hour},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			n := open(t, Config{Compaction: c, etcdSchedule: true})
+			for range 200 {
+				put(t, n, "doc", document)
+			}
+
+			time.Sleep(after.isKept)
+			put(t, n, "doc", document)
+			if compacted := n.Status().Compacted; compacted > 0 {
+				t.Errorf("%+v: the history is compacted at revision %d after %v", c, compacted, after.isKept)
+			}
+			time.Sleep(after.isGone - after.isKept)
+			if size := n.Status().Size; size > 1<<20 {
+				t.Errorf("%+v: the store has %d bytes after %v", c, size, after.isGone)
+			}
+		})
+	}
+}
+
+func TestEtcdScheduleYieldsToQuota(t *testing.T) {
+	n := open(t, Config{Limits: Limits{Quota: 2_100_000}, Compaction: Compaction{Revisions: 1}, etcdSchedule: true})
+	for i := range 100 {
 		put(t, n, "doc", document)
+		if s := n.Status(); (s.Compacted > 0) != (i >= 20) || len(s.Alarms) > 0 {
+			t.Fatalf("after put %d, the status is %+v", i, s)
+		}
 	}
-	if size := n.Status().Size; size < minHistoryBytes/2 || size > minHistoryBytes+1<<20 {
-		t.Errorf("the store has %d bytes", size)
+}
+
+// The history must not grow until the disk has no room for the snapshot that would free it.
+func TestEtcdScheduleYieldsToDisk(t *testing.T) {
+	config := Config{Dir: t.TempDir(), NoSync: true, Compaction: Compaction{Revisions: 1}, etcdSchedule: true}
+	config.open = func(path string) (storage, error) {
+		dir, err := files.Open(path)
+		return smallDisk{Dir: dir, path: path, capacity: 100 << 20}, err
 	}
+
+	n, value := open(t, config), strings.Repeat("v", 1<<20)
+	for i := range 110 {
+		put(t, n, fmt.Sprint(i%10), value)
+		awaitIdle(t, n)
+	}
+	n.locked(func() {
+		if n.snapshot.aborted > 0 {
+			t.Errorf("%d snapshots did not fit", n.snapshot.aborted)
+		}
+	})
 }
 
 // The loop over a watch falls behind by 20 MB, and gets all events if the quota has room for them.

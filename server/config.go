@@ -48,8 +48,10 @@ type Config struct {
 	snapshotBytes int64
 	// syncMarkerDelay lets tests override how soon after a write the WAL's synced position is saved to synced.json.
 	syncMarkerDelay time.Duration
-	// wasm is set in WebAssembly, and by tests of what differs there: see addLaterRecords, liveGrowth and
-	// historyLength.
+	// etcdSchedule keeps all history that etcd would keep with the same Compaction, unless space is short. Otherwise,
+	// the history beyond a Compaction's guarantee is limited by its size. See frontend.UseEtcdSchedule.
+	etcdSchedule bool
+	// wasm is set in WebAssembly, and by tests of what differs there: see addLaterRecords and liveGrowth.
 	wasm bool
 	// open lets tests replace the function that opens the data directory.
 	open func(dir string) (storage, error)

@@ -11,7 +11,10 @@ import (
 	"github.com/castaway-kv/castaway/server/frontend"
 )
 
-func init() { frontend.Of = func(n any) frontend.Node { return internalNode{n.(*Node)} } }
+func init() {
+	frontend.Of = func(n any) frontend.Node { return internalNode{n.(*Node)} }
+	frontend.UseEtcdSchedule = func(c any) { c.(*Config).etcdSchedule = true }
+}
 
 // internalNode implements frontend.Node.
 type internalNode struct{ *Node }

@@ -125,7 +125,9 @@ func Open(config Config) (*Node, error) {
 		ready:     make(chan struct{}),
 		stopped:   make(chan struct{}),
 	}
-	n.compactor = compactor{log: throttle.New(n.config.Log), busy: make(chan struct{}, 1)}
+	n.compactor = compactor{
+		log: throttle.New(n.config.Log), idleCheck: make(chan struct{}, 1), busy: make(chan struct{}, 1),
+	}
 
 	logFiles, err := n.open()
 	if err != nil {
@@ -145,7 +147,7 @@ func Open(config Config) (*Node, error) {
 		return nil, err
 	}
 
-	n.startCompactionTimer()
+	n.startCompactionTimers()
 	for _, a := range n.Status().Alarms {
 		if a.Alarm == kv.NoSpace && !n.config.Compaction.KeepAll { // the first write that fits disarms it
 			continue

@@ -66,6 +66,7 @@ func (n *Node) publishStatus() {
 		defer close(n.ready) // after the first status is stored
 	}
 
+	n.compactor.noteChange(state.Store())
 	n.status.Store(&Status{
 		Term: core.Term(), Leader: n.identity.Member, Index: core.Last().Index, Applied: n.replica.Applied(),
 		Revision: state.Store().Revision(), Compacted: state.Store().Compacted(),

@@ -51,6 +51,10 @@ func (s *Store) Size() int64 { return s.size }
 // Changes returns the number of puts and deletions in the store's history. It may include some that are compacted.
 func (s *Store) Changes() int64 { return int64(s.log.len()) }
 
+// ObsoleteBytes returns the size of the replaced values and the deletions in the store's history, in constant time. It
+// may include some that are compacted.
+func (s *Store) ObsoleteBytes() int64 { return s.log.garbage }
+
 // Len returns the number of keys at the current revision.
 func (s *Store) Len() int64 { return s.index.count(kv.Prefix("")) }
 

@@ -13,6 +13,7 @@ import (
 	"github.com/castaway-kv/castaway/server"
 	"github.com/castaway-kv/castaway/server/api"
 	"github.com/castaway-kv/castaway/server/authn"
+	"github.com/castaway-kv/castaway/server/frontend"
 )
 
 // Config configures a Server. The zero value keeps its data in memory and opens no port. Comments and error messages
@@ -25,7 +26,8 @@ type Config struct {
 	// Limits bounds the size of requests and of the store. Zero fields mean etcd's defaults.
 	Limits server.Limits
 	// Compaction says how much history is kept (--auto-compaction-retention). The zero value keeps all of it, until
-	// a client compacts it.
+	// a client compacts it. Unlike server.Open, the server also keeps what etcd would have between two of its
+	// compactions, unless space is short.
 	Compaction server.Compaction
 	// ElectionTimeout (--election-timeout) only determines two other durations, as in etcd. The minimum TTL of a lease
 	// is 1.5 × ElectionTimeout, and a request times out after 5 s + 2 × ElectionTimeout. 0 means 1 s.
@@ -149,6 +151,7 @@ func (c *Config) nodeConfig(onSync func(seconds float64)) server.Config {
 		ElectionTimeout: c.ElectionTimeout, RequestTimeout: c.requestTimeout(), Log: c.Log,
 		Compaction: cmp.Or(c.Compaction, server.Compaction{KeepAll: true}),
 	}
+	frontend.UseEtcdSchedule(&node)
 	if c.V2 {
 		node.ElectionTimeout = time.Second / 2 // lowers the minimum lease TTL to one second, which v2 TTLs need
 	}

@@ -224,18 +224,22 @@ func TestCompactionAndLeasesInVirtualTime(t *testing.T) {
 			t.Errorf("the minimum TTL is %d s", lease.TTL)
 		}
 
-		for range 3 {
-			_, err := s.Client().Put(t.Context(), "k", "v")
+		for range 12 { // server.Open would not keep this much
+			_, err := s.Client().Put(t.Context(), "k", strings.Repeat("v", 1<<20))
 			check(t, err)
 		}
 
-		time.Sleep(6 * time.Minute)
-		if got := s.Node().Status().Compacted; got != 3 {
+		time.Sleep(4 * time.Minute)
+		if got := s.Node().Status().Compacted; got > 0 {
+			t.Errorf("compacted at revision %d before etcd would", got)
+		}
+		time.Sleep(2 * time.Minute)
+		if got := s.Node().Status().Compacted; got != 12 {
 			t.Errorf("compacted at revision %d", got)
 		}
 
-		check(t, errOf(s.Client().Compact(t.Context(), 4)))
-		s.expectLog(t, `"compacted the history automatically" revision=3`, `"compacted the history" by="" remote-addr=bufconn revision=4`)
+		check(t, errOf(s.Client().Compact(t.Context(), 13)))
+		s.expectLog(t, `"compacted the history automatically" revision=12`, `"compacted the history" by="" remote-addr=bufconn revision=13`)
 	})
 }
 

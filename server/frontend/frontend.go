@@ -13,6 +13,10 @@ import (
 // Of returns the hidden methods of a *server.Node. Package server sets it, so that its own API need not show them.
 var Of func(node any) Node
 
+// UseEtcdSchedule changes a *server.Config, so that the node keeps all history that etcd would keep with the same
+// retention, unless space is short. etcd compacts only at intervals, and its clients rely on the history in between.
+var UseEtcdSchedule func(config any)
+
 // Node has the hidden methods of a server.Node.
 type Node interface {
 	// Do is like server.Node.Do, but accepts every comparison that etcd accepts.

@@ -41,7 +41,7 @@ export function nodeOptions(dir: string, options: OpenOptions): NodeOptions {
 
 /** Describes the options on which all who share a store must agree. */
 export function formatOptions({ noSync, quota, history, keepAll }: NodeOptions): string {
-  const revisions = keepAll ? Infinity : history || "10000 by default";
+  const revisions = keepAll ? Infinity : history || "automatic";
   return `noSync: ${noSync}, quota: ${quota}, history: ${revisions}`;
 }
 

@@ -26,7 +26,7 @@ export interface OpenOptions {
   quota?: number | undefined;
   /**
    * The minimum number of recent revisions that stay readable. The store keeps them even if writes then fail for lack
-   * of space. Infinity keeps all revisions. By default, the store keeps 10,000 revisions, or fewer if they are large.
+   * of space. Infinity keeps all revisions. Beyond these, the store keeps recent history that is limited by its size.
    */
   history?: number | undefined;
   /** Opens a directory even if the host can't lock it. Then you must make sure that nobody else opens it. */

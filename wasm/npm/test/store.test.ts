@@ -292,13 +292,16 @@ test("an aborted write has an unknown outcome only once it is sent", async () =>
   expect(await db.get("a")).toBeUndefined();
 });
 
-test("history is compacted unless all is to be kept", async () => {
-  for (const history of [10, Infinity]) {
+test("history is limited by its size, unless it is to be kept", async () => {
+  for (const history of [undefined, 10, Infinity]) {
     const db = await open({ history });
     for (let i = 0; i < 100; i++) await db.put("k", "v");
+    expect((await db.status()).compactedRevision).toBe(0);
+
+    for (let i = 0; i < 40; i++) await db.put("k", new Uint8Array(500_000));
     const { revision, compactedRevision } = await db.status();
-    if (history === Infinity) expect(compactedRevision).toBe(0);
-    else expect(revision - compactedRevision).toSatisfy((kept: number) => kept >= 10 && kept <= 22);
+    expect(compactedRevision > 0, `history: ${history}`).toBe(history !== Infinity);
+    expect(revision - compactedRevision).toBeGreaterThanOrEqual(history === 10 ? 10 : 1);
   }
 });
 
