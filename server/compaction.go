@@ -19,8 +19,10 @@ import (
 // most.
 //
 // All other history is optional, and is limited by its size: when it exceeds both 8 MiB and twice the size of the
-// current values, it is cut to half of that. The zero value keeps only such history. A watch that lags can hold back
-// 128 MiB more.
+// current values, it is cut to half of that. The zero value keeps only such history.
+//
+// Two kinds of readers can hold back 128 MiB more: a watch that lags, and a loop that reads a range in pages, with a
+// Limit and a fixed Revision. Such a loop may rewrite or delete the keys as it goes, and take five minutes per page.
 //
 // The node compacts as it is written to, and a second after the last write, so short-lived programs need no other
 // setting. Optional history gives way when the quota or the disk runs short, and the node then disarms the alarm
@@ -216,6 +218,10 @@ func (n *Node) planCompaction(growth int64) kv.Revision {
 	if limit := min(room/2, budget+maxReaderBytes); bytesFrom(needed) > limit {
 		needed = revisionLeaving(limit / 2)
 	}
+	needed = min(needed, n.holds.oldest(func(h hold) bool {
+		limit := min(room, max(budget, h.budget)+h.extraBytes)
+		return h.revision >= oldest && bytesFrom(h.revision) < limit
+	}))
 
 	// Each compaction copies the history that remains, so a small gain is only worth it if the write needs the space.
 	if optional < room && store.CompactableBytes(needed) < budget/2 {
@@ -428,7 +434,10 @@ func (n *Node) compactEvery(interval time.Duration, noteTime func()) {
 		}
 
 		var target kv.Revision
-		n.locked(func() { target = min(n.oldestScheduled(), n.oldestWatched()) })
+		n.locked(func() {
+			held := n.holds.oldest(func(h hold) bool { return h.revision >= n.replica.Store().Compacted() })
+			target = min(n.oldestScheduled(), n.oldestWatched(), held)
+		})
 		_ = n.compact(context.Background(), target) // it logs its errors
 
 		// While the alarm fails the health checks, no write may come that would disarm it.

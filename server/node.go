@@ -53,6 +53,7 @@ type Node struct {
 	costlyTicket uint64
 	streams      map[uint64]*nodeStream
 	lastStream   uint64
+	holds        holdTable
 	// unwritten holds the WAL records to write with the next sync.
 	unwritten []wal.Encoded
 	// clock is the replica's time at the last step: the time since startTime, less the time that the node was stalled.
@@ -120,6 +121,7 @@ func Open(config Config) (*Node, error) {
 		lastWall:  time.Now(),
 		waiting:   map[uint64]waiter{},
 		streams:   map[uint64]*nodeStream{},
+		holds:     holdTable{},
 		jobs:      make(chan []wal.Encoded, 1),
 		longReads: make(chan struct{}, max(1, runtime.GOMAXPROCS(0)-1)),
 		ready:     make(chan struct{}),

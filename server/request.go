@@ -124,6 +124,9 @@ func (n *Node) do(ctx context.Context, request kv.Request, admitted func()) (kv.
 		// The write has taken effect, so its error must not look like a refusal.
 		err = kv.ErrResponseLost
 	}
+	if err == nil {
+		n.holdForNextPage(request, response)
+	}
 	return response, err
 }
 

@@ -28,6 +28,11 @@ type Node interface {
 	Intercept(Interceptor)
 	// Watch opens a stream without watchers. The caller must close it.
 	Watch(ctx context.Context) WatchStream
+	// Hold keeps a revision readable for five minutes, within the limits of server.Compaction. Revision 0 is the current
+	// one. The caller chooses a random ID for its reader, whose next Hold replaces this one.
+	Hold(reader uint64, revision kv.Revision)
+	// Release ends the hold of a reader, if it has one.
+	Release(reader uint64)
 	// State returns an independent copy of the node's state, without its watchers.
 	State(ctx context.Context) (*machine.Machine, error)
 	// ReclaimSpace takes the steps of etcd's maintenance guide for a store that has run out of space: it discards all

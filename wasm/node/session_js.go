@@ -105,6 +105,12 @@ func (s *session) receive(id uint32, message []byte) {
 			growMemory(int64(len(c.Snapshot)))
 			return s.node.Import(context.Background(), strings.NewReader(c.Snapshot))
 		})
+	case c.Kind == nodewire.Hold:
+		frontend.Of(s.node).Hold(c.Reader, c.Revision)
+		s.send(id, nodewire.Reply{})
+	case c.Kind == nodewire.Release:
+		frontend.Of(s.node).Release(c.Reader)
+		s.send(id, nodewire.Reply{})
 	case c.Kind == nodewire.Close:
 		s.closeOnce.Do(func() { close(s.closing) })
 	}

@@ -28,6 +28,10 @@ const (
 	Export
 	// Import fills a new store from Call.Snapshot.
 	Import
+	// Hold keeps Call.Revision readable for Call.Reader; see frontend.Node.
+	Hold
+	// Release ends the hold of Call.Reader.
+	Release
 	// Close stops the node and unlocks its directory.
 	Close
 )
@@ -42,6 +46,8 @@ type Call struct {
 	// Of Watch, only Span, Start, PrevKV, NoPut and NoDelete are encoded.
 	Watch    watch.CreateRequest
 	Snapshot string
+	Reader   uint64
+	Revision kv.Revision
 }
 
 // AppendCall appends the encoding of call to dst.
@@ -75,6 +81,12 @@ func (call *Call) code(c *codec.Coder) {
 	codec.Int(c, &call.Kind)
 	if call.Kind == Import {
 		c.Text(&call.Snapshot)
+	}
+	if call.Kind == Hold || call.Kind == Release {
+		codec.Int(c, &call.Reader)
+	}
+	if call.Kind == Hold {
+		codec.Int(c, &call.Revision)
 	}
 	if call.Kind == Watch {
 		w := &call.Watch

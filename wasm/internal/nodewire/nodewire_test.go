@@ -42,6 +42,8 @@ var (
 		{Kind: Watch, Watch: watch.CreateRequest{Span: kv.Prefix("a"), Start: 3, PrevKV: true, NoDelete: true}},
 		{Kind: Watch, Watch: watch.CreateRequest{NoPut: true}},
 		{Kind: Import, Snapshot: "\x00\xff"},
+		{Kind: Hold, Reader: 1 << 31, Revision: 7},
+		{Kind: Release, Reader: 1 << 31},
 		{Kind: Close},
 	}
 )

@@ -13,7 +13,9 @@ export const CallKind = {
   reclaim: 7,
   export: 8,
   import: 9,
-  close: 10,
+  hold: 10,
+  release: 11,
+  close: 12,
 } as const;
 
 /** The calls that acknowledge one response of a watch, and that end a watch. */
@@ -296,6 +298,12 @@ function simpleRequest(isRepeatable: boolean, kind: number, first?: number | big
 
 export const encode = {
   range: (span: Span, options: ListOptions) => request(true, () => writeRange(span, options)),
+  rangeInTxn: (span: Span, options: ListOptions) =>
+    request(true, () => {
+      writer.integer(RequestKind.txn).integer(2); // the field of the branch `success`
+      writeRange(span, options);
+      writer.integer(0);
+    }),
   put: (key: Data, value: Data, lease?: string) => request(false, () => writePut(key, value, lease)),
   delete: (span: Span) => request(false, () => writeDelete(span)),
   txn(txn: Transaction): Call {
@@ -313,6 +321,14 @@ export const encode = {
   status: (): Call => ({ bytes: Uint8Array.of(CallKind.status), isRepeatable: true }),
   reclaim: (): Call => ({ bytes: Uint8Array.of(CallKind.reclaim), isRepeatable: false }),
   export: (): Call => ({ bytes: Uint8Array.of(CallKind.export), isRepeatable: true }),
+  hold(reader: number, revision: number | undefined): Call {
+    writer.begin(CallKind.hold).integer(reader).integer(optionalInteger("revision", revision));
+    return { bytes: writer.finish(), isRepeatable: true };
+  },
+  release: (reader: number): Call => ({
+    bytes: writer.begin(CallKind.release).integer(reader).finish(),
+    isRepeatable: true,
+  }),
   import(data: Uint8Array | ArrayBuffer): Call {
     const isBuffer = Object.prototype.toString.call(data) === "[object ArrayBuffer]"; // of any realm
     const snapshot = isBuffer ? new Uint8Array(data) : data;

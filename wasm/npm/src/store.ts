@@ -3,6 +3,7 @@ import { Client } from "./client.ts";
 import type { Connect } from "./connection.ts";
 import { asBytes, asString, type Decoding, decodeError, Reader } from "./decode.ts";
 import { type Call, checkFields, encode, LIST_OPTIONS, type Span, toBytes, toSpan } from "./encode.ts";
+import { realEnvironment } from "./go.ts";
 import { Lease } from "./lease.ts";
 import { takeTurn, withTurnTimeout } from "./turns.ts";
 import type {
@@ -89,8 +90,10 @@ export class Store<T extends Data = string> {
 
   /**
    * Yields the keys of a range in ascending order. Unlike `list`, it holds only a few keys in memory at a time. All
-   * keys come from the revision at which the iteration began. If that revision is compacted before the iteration ends,
-   * for example after many writes, the iterator throws CompactedError.
+   * keys come from the revision at which the iteration began, so the loop may rewrite or delete them as it goes.
+   *
+   * The store keeps that revision until the loop ends. It gives up, and the iterator may throw CompactedError, if the
+   * history outgrows its budget by 128 MiB or fills the quota, or if 256 keys take the loop more than five minutes.
    */
   async *iterate(
     keys: Exclude<Keys, Data> = { prefix: "" },
@@ -99,29 +102,37 @@ export class Store<T extends Data = string> {
     checkFields("options", options, ITERATE_FIELDS);
     let [start, end] = toRange("iterate", keys).map((key) => Uint8Array.from(key)) as Span;
     let { revision } = options;
+    const { keysOnly, signal } = options;
+    const reader = newReaderId();
+
+    // The node takes a plain read with a limit for a page of some loop, and would hold its revision beyond our release.
     const read = async (until: Uint8Array, page: ListOptions) => {
-      const reply = await this.#send(
-        encode.range([start, until], page),
-        options,
-        ITERATE_FIELDS,
-        (bytes) => bytes,
-      );
+      const call = encode.rangeInTxn([start, until], page);
+      const reply = await this.#send(call, { signal }, ["signal"], (bytes) => bytes);
       const size = reply.rest().length;
-      return { size, ...(reply.result() as ListResult<Uint8Array>) };
+      return { size, ...((reply.result() as TxnResult<Uint8Array>).responses[0] as ListResult<Uint8Array>) };
     };
 
-    for (let limit = 1; ; ) {
-      // A response counts the whole range, and at a past revision that is slow. So the current keys bound the page.
-      const ahead = await read(end, { limit: limit + 1, keysOnly: true });
-      revision ??= ahead.revision;
-      const pageEnd = ahead.kvs[limit]?.key ?? end;
-      const { kvs, more, size } = await read(pageEnd, { ...options, revision, limit });
-      for (const kv of kvs) yield { ...kv, key: this.#decode(kv.key), value: this.#decode(kv.value) };
-      if (!more && pageEnd === end) return;
+    try {
+      for (let limit = 1; ; ) {
+        // A response counts the whole range, and at a past revision that is slow. So the current keys bound the page.
+        // Renewing the hold for each page also restores it after another tab has taken over the store.
+        const [, ahead] = await Promise.all([
+          this.#send(encode.hold(reader, revision), { signal }),
+          read(end, { limit: limit + 1, keysOnly: true }),
+        ]);
+        revision ??= ahead.revision;
+        const pageEnd = ahead.kvs[limit]?.key ?? end;
+        const { kvs, more, size } = await read(pageEnd, { keysOnly, revision, limit });
+        for (const kv of kvs) yield { ...kv, key: this.#decode(kv.key), value: this.#decode(kv.value) };
+        if (!more && pageEnd === end) return;
 
-      // The next possible key after another ends with a zero byte.
-      start = more ? Uint8Array.from([...(kvs.at(-1) as KeyValue<Uint8Array>).key, 0]) : pageEnd;
-      limit = Math.min(Math.ceil((limit * PAGE_BYTES) / size), 2 * limit, MAX_PAGE_KEYS);
+        // The next possible key after another ends with a zero byte.
+        start = more ? Uint8Array.from([...(kvs.at(-1) as KeyValue<Uint8Array>).key, 0]) : pageEnd;
+        limit = Math.min(Math.ceil((limit * PAGE_BYTES) / size), 2 * limit, MAX_PAGE_KEYS);
+      }
+    } finally {
+      this.#client.call(encode.release(reader)).catch(() => {}); // the hold also expires by itself
     }
   }
 
@@ -274,6 +285,13 @@ export class Store<T extends Data = string> {
     if (error) throw error;
     return new Reader(reply, decode);
   }
+}
+
+/** Returns a random ID, because the readers in all tabs share one node. */
+function newReaderId(): number {
+  const bytes = new Uint8Array(4);
+  realEnvironment.crypto.getRandomValues(bytes);
+  return new DataView(bytes.buffer).getUint32(0);
 }
 
 function toRange(method: string, keys: Keys): Span {

@@ -87,6 +87,45 @@ test("iterate yields each key of one revision once, whatever is written meanwhil
   expect((await db.iterate({ prefix: "none" }).next()).done).toBe(true);
 });
 
+const loops: Record<string, (db: castaway.Store, key: string, value: Uint8Array) => Promise<unknown>> = {
+  deletes: (db, key) => db.delete(key),
+  shrinks: (db, key) => db.put(key, ""),
+  "writes and deletes": (db, key, value) => Promise.all([db.put(key, value), db.delete(key)]),
+};
+
+async function openWithDocuments(count: number) {
+  const [db, value] = [await open(), new Uint8Array(200_000)];
+  await Promise.all(Array.from({ length: count }, (_, i) => db.put(`doc/${i}`, value)));
+  return { db, value };
+}
+
+test.for(Object.entries(loops))("a loop that %s each key finishes", async ([, change]) => {
+  const { db, value } = await openWithDocuments(100);
+  let visited = 0;
+  for await (const { key } of db.iterate({ prefix: "doc/" })) {
+    await change(db, key, value);
+    visited++;
+  }
+  expect(visited).toBe(100);
+  await db.put("k", "");
+  expect((await db.status()).size).toBeLessThan(8 << 20);
+});
+
+test("iterate keeps deleted keys until its own loop is left", async () => {
+  const { db } = await openWithDocuments(60);
+  const [first, second] = [db.iterate(), db.iterate()];
+  await Promise.all([first.next(), second.next()]);
+  await db.delete({ prefix: "" });
+
+  for (const iterator of [first, second]) {
+    await db.put("k", "");
+    expect((await take(iterator, 10)).at(-1)?.value).toHaveLength(200_000);
+    await iterator.return();
+  }
+  await db.put("k", "");
+  expect((await db.status()).size).toBeLessThan(8 << 20);
+});
+
 test("a snapshot fills a new store, with history and leases", async () => {
   const [old, db] = [await open(), await open()];
   await old.put("a", "1");

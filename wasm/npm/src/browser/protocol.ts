@@ -17,7 +17,7 @@ import { HEADER_BYTES, writeMessage } from "../framing.ts";
  * Those who share a store may run different releases of the package. Increase this when these messages, nodewire's, or
  * the registry of node/shared.ts change.
  */
-export const PROTOCOL_VERSION = 4;
+export const PROTOCOL_VERSION = 5;
 
 /** Returns the names of a store's directory, locks and channel. */
 export function storeNames(name: string) {

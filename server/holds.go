@@ -1,0 +1,123 @@
+package server
+
+import (
+	"hash/maphash"
+	"maps"
+	"math"
+	"time"
+
+	"github.com/castaway-kv/castaway/kv"
+)
+
+// A hold keeps a revision readable for a loop that reads keys in pages, and changes them as it goes. The budget of the
+// history is not enough for that: it shrinks while the loop deletes, and a loop may write each key several times.
+//
+// etcd's API has no cursors, so the node recognizes such a loop by its requests, and can't tell when it is abandoned.
+// Therefore a hold is limited in time and in bytes.
+type hold struct {
+	revision kv.Revision
+	expires  time.Time
+	// budget is that of the history when the hold began. The hold ends when the history from its revision on exceeds
+	// both this and the current budget by more than extraBytes.
+	budget, extraBytes int64
+}
+
+const (
+	// longHold is how long a loop may work on one page. Kubernetes gives the readers of its pages five minutes too.
+	longHold = 5 * time.Minute
+	// shortHold is the same for a page after which there may well be no other read.
+	shortHold = 5 * time.Second
+	// maxHolds limits the memory of the holds, and the time to visit them. Further loops have only the budget.
+	maxHolds = 1024
+)
+
+// holdTable has the holds of a node by the ID of their reader. Node.mu guards it.
+type holdTable map[uint64]hold
+
+// removeExpired removes the holds whose time is up.
+func (t holdTable) removeExpired() {
+	now := time.Now()
+	maps.DeleteFunc(t, func(_ uint64, h hold) bool { return !now.Before(h.expires) })
+}
+
+// oldest returns the oldest revision that is held, or math.MaxInt64. It ends the holds before that revision, which have
+// expired or for which fits is false.
+func (t holdTable) oldest(fits func(hold) bool) kv.Revision {
+	t.removeExpired()
+	oldest := kv.Revision(math.MaxInt64)
+	for reader, h := range t {
+		switch {
+		case h.revision >= oldest:
+		case fits(h):
+			oldest = h.revision
+		default:
+			delete(t, reader)
+		}
+	}
+	return oldest
+}
+
+// addHold begins or renews the hold of a reader. The caller must hold n.mu.
+func (n *Node) addHold(reader uint64, revision kv.Revision, duration time.Duration, extraBytes int64) {
+	now, store := time.Now(), n.replica.Store()
+	h := n.holds[reader]
+	if isNew := !now.Before(h.expires); isNew {
+		if len(n.holds) >= maxHolds {
+			n.holds.removeExpired()
+		}
+		if len(n.holds) >= maxHolds {
+			return
+		}
+		h.budget = historyBudget(n.replica.Machine().Size() - store.CompactableBytes(n.oldestRetained()))
+	}
+	n.holds[reader] = hold{revision: revision, expires: now.Add(duration), budget: h.budget, extraBytes: extraBytes}
+}
+
+// holdForNextPage holds the revision of a read that has succeeded, if that read looks like a page of a loop.
+func (n *Node) holdForNextPage(request kv.Request, response kv.Response) {
+	r, _ := request.(kv.RangeRequest)
+	page, _ := response.(kv.RangeResponse)
+	if r.Limit <= 0 || r.End == "" || n.config.Compaction.KeepAll {
+		return
+	}
+
+	switch reader := pageReader(&r); {
+	case page.More && r.Revision > 0:
+		n.locked(func() { n.addHold(reader, r.Revision, longHold, maxReaderBytes) })
+	case page.More:
+		// This is a first page, or just a look at the head of a queue, which must not cost much memory.
+		n.locked(func() { n.addHold(reader, page.Revision, shortHold, 0) })
+	case r.Revision > 0:
+		// This is the last page, but some loops read on until they get an empty one.
+		n.locked(func() { n.addHold(reader, r.Revision, shortHold, maxReaderBytes) })
+	}
+}
+
+var pageReaderSeed = maphash.MakeSeed()
+
+// pageReader returns an ID that is the same for all pages of a loop: they share their revision, and the end of the
+// range towards which the loop moves.
+func pageReader(r *kv.RangeRequest) uint64 {
+	type loop struct {
+		goal     string
+		revision kv.Revision
+	}
+	if r.Order == kv.SortDescend {
+		return maphash.Comparable(pageReaderSeed, loop{r.Key, r.Revision})
+	}
+	return maphash.Comparable(pageReaderSeed, loop{r.End, r.Revision})
+}
+
+func (n internalNode) Hold(reader uint64, revision kv.Revision) {
+	n.locked(func() {
+		if revision == 0 {
+			revision = n.replica.Store().Revision()
+		}
+		n.addHold(reader, revision, longHold, maxReaderBytes)
+	})
+}
+
+func (n internalNode) Release(reader uint64) {
+	n.locked(func() { delete(n.holds, reader) })
+	n.compactor.isDue.Store(true)
+}

@@ -1,0 +1,167 @@
+package server
+
+import (
+	"errors"
+	"fmt"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/server/frontend"
+)
+
+// forEachPage reads the keys of putDocuments in pages at one revision, until it gets an empty page. It returns how many
+// keys it has visited.
+func forEachPage(t *testing.T, n *Node, r kv.RangeRequest, visit func(key string)) (visited int, err error) {
+	for r.Span = kv.Prefix("doc/"); ; {
+		response, err := n.Do(t.Context(), r)
+		page, _ := response.(kv.RangeResponse)
+		if len(page.KVs) == 0 {
+			return visited, err
+		}
+		if r.Revision == 0 {
+			r.Revision = page.Revision
+		}
+
+		for _, found := range page.KVs {
+			visit(found.Key)
+			visited++
+			if r.Order == kv.SortDescend {
+				r.End = found.Key
+			} else {
+				r.Key = found.Key + "\x00"
+			}
+		}
+	}
+}
+
+func TestLoopsOverAllKeysFinish(t *testing.T) {
+	const keys = 200
+	remove := func(key string) []kv.Request { return []kv.Request{kv.DeleteRangeRequest{Span: kv.Span{Key: key}}} }
+	write := func(values ...string) func(string) []kv.Request {
+		return func(key string) (puts []kv.Request) {
+			for _, value := range values {
+				puts = append(puts, kv.PutRequest{Key: key, Value: value})
+			}
+			return puts
+		}
+	}
+	rename := func(key string) []kv.Request { return append(write(document)("new/"+key), remove(key)...) }
+
+	for name, c := range map[string]struct {
+		writes func(key string) []kv.Request
+		read   kv.RangeRequest
+		config Config
+		pause  time.Duration
+	}{
+		"delete":              {writes: remove, read: kv.RangeRequest{Limit: 7}},
+		"delete backward":     {writes: remove, read: kv.RangeRequest{Limit: 7, Order: kv.SortDescend}},
+		"delete in two pages": {writes: remove, read: kv.RangeRequest{Limit: keys - 1}},
+		"delete slowly":       {writes: remove, read: kv.RangeRequest{Limit: 199, Revision: 401}, pause: time.Second},
+		"delete beyond the timer": {
+			writes: remove, read: kv.RangeRequest{Limit: 1}, pause: 4 * time.Second,
+			config: Config{Compaction: Compaction{Revisions: 1}},
+		},
+		"rename":            {writes: rename, read: kv.RangeRequest{Limit: 7}},
+		"shrink":            {writes: write(""), read: kv.RangeRequest{Limit: 7}},
+		"write three times": {writes: write(document, document, document), read: kv.RangeRequest{Limit: 7}},
+		"nearly fill the quota": {
+			writes: write(document), read: kv.RangeRequest{Limit: 7}, config: Config{Limits: Limits{Quota: 41_000_000}},
+		},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			n := open(t, c.config)
+			putDocuments(t, n, keys, 0)
+			putDocuments(t, n, keys, 0) // the loop begins with history
+
+			visited, err := forEachPage(t, n, c.read, func(key string) {
+				for _, request := range c.writes(key) {
+					mustDo(t, n, request)
+				}
+				time.Sleep(c.pause)
+			})
+			if visited != keys || err != nil {
+				t.Errorf("%s: the loop has ended after %d keys, with the error %v", name, visited, err)
+			}
+
+			time.Sleep(shortHold + 2*idleCheckDelay)
+			current := count(t, n, "") * int64(len(document))
+			if size := n.Status().Size; size > current+historyBudget(current) {
+				t.Errorf("%s: the store has %d bytes after the loop", name, size)
+			}
+		})
+	}
+}
+
+// A reader takes one page, and does not come back. A document is then overwritten until the revision is gone.
+func TestHoldsAreLimitedInBytes(t *testing.T) {
+	for name, c := range map[string]struct {
+		revision        kv.Revision
+		quota, maxBytes int64
+	}{
+		"a first page":  {maxBytes: minHistoryBytes},
+		"a later page":  {revision: 3, maxBytes: minHistoryBytes + maxReaderBytes},
+		"a small quota": {revision: 3, quota: 20 << 20, maxBytes: 20 << 20},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			n := open(t, Config{Limits: Limits{Quota: c.quota}})
+			putDocuments(t, n, 2, 0)
+			mustDo(t, n, kv.RangeRequest{Span: kv.Prefix(""), Limit: 1, Revision: c.revision})
+
+			size := int64(0)
+			for n.Status().Compacted <= 3 && size < 2*c.maxBytes {
+				size = n.Status().Size
+				put(t, n, "doc", document)
+			}
+			if size < c.maxBytes*7/8 || size > c.maxBytes*9/8 {
+				t.Errorf("%s: the store has grown to %d bytes, want about %d", name, size, c.maxBytes)
+			}
+		})
+	}
+}
+
+func TestHoldsEnd(t *testing.T) {
+	for name, end := range map[string]func(*Node){
+		"released":  func(n *Node) { frontend.Of(n).Release(1) },
+		"abandoned": func(*Node) { time.Sleep(time.Minute) },
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			n := open(t, Config{})
+			putDocuments(t, n, 100, 0)
+			frontend.Of(n).Hold(1, 0)
+			read := kv.RangeRequest{Span: kv.Span{Key: "doc/0000"}, Revision: n.Status().Revision}
+			mustDo(t, n, kv.DeleteRangeRequest{Span: kv.Prefix("")})
+
+			time.Sleep(longHold - time.Minute)
+			mustDo(t, n, read)
+			end(n)
+			time.Sleep(2 * idleCheckDelay)
+			if _, err := n.Do(t.Context(), read); !errors.Is(err, kv.ErrCompacted) {
+				t.Errorf("%s: the read has the error %v", name, err)
+			}
+		})
+	}
+}
+
+func TestHoldsAreLimitedInNumber(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := open(t, Config{})
+		putDocuments(t, n, 2, 0)
+		readPages := func(count int) (holds int) {
+			for i := range count {
+				mustDo(t, n, kv.RangeRequest{Span: kv.Span{Key: "a", End: fmt.Sprint("z", count, i)}, Limit: 1})
+			}
+			n.locked(func() { holds = len(n.holds) })
+			return holds
+		}
+
+		if holds := readPages(maxHolds + 1); holds != maxHolds {
+			t.Errorf("there are %d holds", holds)
+		}
+		time.Sleep(shortHold)
+		if holds := readPages(1); holds != 1 {
+			t.Errorf("there are %d holds after the others have expired", holds)
+		}
+	})
+}
