@@ -94,6 +94,50 @@ func ExampleNode_Watch() {
 	// Output: job/1 new
 }
 
+// A watch that is stopped within a transaction, and resumed.
+func ExampleNode_Watch_resume() {
+	node, err := server.Open(server.Config{})
+	if err != nil {
+		panic(err)
+	}
+	defer node.Close()
+
+	next := node.Status().Revision + 1
+	for _, account := range []string{"ann", "bob"} {
+		transfer := kv.TxnRequest{Success: []kv.Request{
+			kv.PutRequest{Key: "account/bank", Value: "less"}, kv.PutRequest{Key: "account/" + account, Value: "more"},
+		}}
+		if _, err := node.Do(context.Background(), transfer); err != nil {
+			panic(err)
+		}
+	}
+
+	follow := func(ctx context.Context, apply func(kv.Event)) error {
+		for event, err := range node.Watch(ctx, watch.CreateRequest{Span: kv.Prefix("account/"), Start: next}) {
+			if err != nil {
+				return err
+			}
+			apply(event.Event)
+			if event.EndsRevision {
+				next = event.KV.ModRevision + 1 // the next call resumes here
+			}
+		}
+		return nil
+	}
+
+	for range 2 {
+		ctx, cancel := context.WithCancel(context.Background())
+		fmt.Println(follow(ctx, func(event kv.Event) {
+			fmt.Print(event.KV.Key, ", ")
+			cancel()
+		}))
+		cancel()
+	}
+	// Output:
+	// account/bank, account/ann, context canceled
+	// account/bank, account/bob, context canceled
+}
+
 // A key that disappears when its owner stops renewing it.
 func Example_lease() {
 	ctx := context.Background()

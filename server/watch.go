@@ -13,6 +13,15 @@ import (
 	"github.com/castaway-kv/castaway/server/frontend"
 )
 
+// Event is a change that [Node.Watch] yields.
+type Event struct {
+	kv.Event
+	// EndsRevision is set in the last event that the watch yields for its revision. A transaction, the deletion of a
+	// range and the end of a lease each change several keys in one revision. So only after such an event is a copy of
+	// the keys consistent, and only then can a new watch resume at KV.ModRevision + 1.
+	EndsRevision bool
+}
+
 // Watch returns the changes of the keys in r.Span, in the order of their revisions. They begin at r.Start, or else
 // after this call, even if the loop starts later. The loop may be slow, and may use the node. While it runs, the node
 // holds back history for it; see [Compaction]. If it falls too far behind, writes wait up to a second for it.
@@ -20,9 +29,14 @@ import (
 // Unless the loop stops first, it ends with one error: that of ctx, [ErrStopped], the reason why the watch was refused,
 // or kv.ErrCompacted if its next revision has been discarded. After kv.ErrCompacted, read the keys again, and watch
 // from the revision after that read. r.ID, r.Fragment and r.ProgressNotify have no effect.
-func (n *Node) Watch(ctx context.Context, r watch.CreateRequest) iter.Seq2[kv.Event, error] {
+//
+// The error always comes between two revisions: if ctx ends or the node stops within one, the loop first gets the rest
+// of its events.
+func (n *Node) Watch(ctx context.Context, r watch.CreateRequest) iter.Seq2[Event, error] {
 	r.Start = cmp.Or(r.Start, n.Status().Revision+1)
-	return func(yield func(kv.Event, error) bool) {
+	r.Fragment = false // so each response has whole revisions
+
+	return func(yield func(Event, error) bool) {
 		s := n.openStream(ctx)
 		defer s.Close()
 		s.Create(r)
@@ -30,12 +44,17 @@ func (n *Node) Watch(ctx context.Context, r watch.CreateRequest) iter.Seq2[kv.Ev
 		for {
 			events, err := s.nextEvents()
 			if err != nil {
-				yield(kv.Event{}, err)
+				yield(Event{}, err)
 				return
 			}
-			for i := 0; i < len(events) && s.endError() == nil; i++ {
-				if !yield(events[i], nil) {
+
+			for i, e := range events {
+				endsRevision := i == len(events)-1 || events[i+1].KV.ModRevision != e.KV.ModRevision
+				if !yield(Event{e, endsRevision}, nil) {
 					return
+				}
+				if endsRevision && s.endError() != nil {
+					break // nextEvents returns the error
 				}
 			}
 		}

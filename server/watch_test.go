@@ -3,6 +3,9 @@ package server
 import (
 	"context"
 	"errors"
+	"fmt"
+	"slices"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -111,5 +114,38 @@ func TestWatchEnds(t *testing.T) {
 				t.Errorf("the loop got %v, and has left %d streams", errs, len(n.streams))
 			}
 		})
+	}
+}
+
+// Each transaction changes two watched keys, which don't fit into one fragment, and then a key that is not watched. The
+// watch is ended at the first event of the second revision.
+func TestWatchEndsBetweenRevisions(t *testing.T) {
+	for _, want := range []error{context.Canceled, ErrStopped} {
+		n := open(t, Config{Limits: Limits{Limits: kv.Limits{RequestBytes: 4 << 20}}})
+		large := strings.Repeat("v", watch.FragmentBytes*2/3)
+		for _, value := range []string{"", large, ""} {
+			mustDo(t, n, kv.TxnRequest{Success: []kv.Request{
+				kv.PutRequest{Key: "a1", Value: value}, kv.PutRequest{Key: "a2", Value: value}, kv.PutRequest{Key: "b"},
+			}})
+		}
+
+		ctx, cancel := context.WithCancel(t.Context())
+		end := map[error]func(){context.Canceled: cancel, ErrStopped: func() { _ = n.Close() }}[want]
+		var got []string
+		for e, err := range n.Watch(ctx, watch.CreateRequest{Span: kv.Prefix("a"), Start: 2, Fragment: true}) {
+			if err != nil {
+				got = append(got, err.Error())
+				continue
+			}
+			got = append(got, fmt.Sprintf("%s@%d %t", e.KV.Key, e.KV.ModRevision, e.EndsRevision))
+			if e.KV.ModRevision == 3 {
+				end()
+			}
+		}
+		cancel()
+
+		if !slices.Equal(got, []string{"a1@2 false", "a2@2 true", "a1@3 false", "a2@3 true", want.Error()}) {
+			t.Errorf("the loop got %q", got)
+		}
 	}
 }

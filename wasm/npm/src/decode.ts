@@ -41,6 +41,11 @@ export const asString: Decoding<string> = (bytes) => {
   }
 };
 
+/** Decodes a key and its value that were read as bytes. */
+export function decodeKeyValue<T extends Data>(kv: KeyValue<Uint8Array>, decode: Decoding<T>): KeyValue<T> {
+  return { ...kv, key: decode(kv.key), value: decode(kv.value) };
+}
+
 /** Reads one reply. It begins with flags that say what it is, and its fields begin with a revision or a length. */
 export class Reader<T extends Data> {
   readonly #bytes: Uint8Array;
@@ -111,10 +116,18 @@ export class Reader<T extends Data> {
     return kv;
   }
 
-  event(): WatchEvent<T> {
-    const event: WatchEvent<T> = { type: this.flag() ? "delete" : "put", ...this.keyValue() };
-    if (this.flag()) event.previous = this.keyValue();
-    return event;
+  /** Reads the events of a watch response, which has whole revisions. */
+  events(): WatchEvent<T>[] {
+    let before: WatchEvent<T> | undefined;
+    return this.list(() => {
+      const type = this.flag() ? "delete" : "put";
+      const event: WatchEvent<T> = { type, ...this.keyValue(), endsRevision: true };
+      if (this.flag()) event.previous = this.keyValue();
+
+      if (before?.modRevision === event.modRevision) before.endsRevision = false;
+      before = event;
+      return event;
+    });
   }
 
   /** Reads the rest of the response to an operation. None is asked for previous values, so those are empty. */

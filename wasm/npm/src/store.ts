@@ -1,7 +1,7 @@
 import { bindMethods } from "./bind.ts";
 import { Client } from "./client.ts";
 import type { Connect } from "./connection.ts";
-import { asBytes, asString, type Decoding, decodeError, Reader } from "./decode.ts";
+import { asBytes, asString, type Decoding, decodeError, decodeKeyValue, Reader } from "./decode.ts";
 import { type Call, checkFields, encode, LIST_OPTIONS, type Span, toBytes, toSpan } from "./encode.ts";
 import { realEnvironment } from "./go.ts";
 import { Lease } from "./lease.ts";
@@ -124,7 +124,7 @@ export class Store<T extends Data = string> {
         revision ??= ahead.revision;
         const pageEnd = ahead.kvs[limit]?.key ?? end;
         const { kvs, more, size } = await read(pageEnd, { keysOnly, revision, limit });
-        for (const kv of kvs) yield { ...kv, key: this.#decode(kv.key), value: this.#decode(kv.value) };
+        for (const kv of kvs) yield decodeKeyValue(kv, this.#decode);
         if (!more && pageEnd === end) return;
 
         // The next possible key after another ends with a zero byte.
@@ -259,7 +259,7 @@ export class Store<T extends Data = string> {
 
   /**
    * Waits for the requests that have been sent, and closes the store. An `update` that has not sent its write yet
-   * fails. Watches end, even if they have unread events. If the store failed earlier, `close` still releases it, and
+   * fails. Watches end between revisions, and may miss the latest. If the store failed earlier, `close` still releases it, and
    * throws the cause of the failure.
    *
    * Other callers of `open` can continue to use the same store. A program that exits without `close` loses no data.

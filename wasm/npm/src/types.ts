@@ -147,6 +147,11 @@ export type OperationResult<T extends Data = string> =
 export interface WatchEvent<T extends Data = string> extends KeyValue<T> {
   type: "put" | "delete";
   /**
+   * Whether this is the watch's last event of its revision. A transaction, the deletion of a range and the end of a
+   * lease each change several keys in one revision. So only after such an event is a copy of the keys consistent.
+   */
+  endsRevision: boolean;
+  /**
    * The key and its value before the change. It is set only if the watch has the option `previous`, the key existed,
    * and that state has not been compacted.
    */

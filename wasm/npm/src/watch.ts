@@ -1,6 +1,6 @@
 import { bindMethods } from "./bind.ts";
 import { type Client, type Subscription, throwIfAborted } from "./client.ts";
-import { type Decoding, decodeError, isWatchResponse, Reader } from "./decode.ts";
+import { type Decoding, decodeError, decodeKeyValue, isWatchResponse, Reader } from "./decode.ts";
 import { checkFields, checkInteger, encode, toSpan } from "./encode.ts";
 import type { Data, Keys, WatchEvent, WatchOptions } from "./types.ts";
 
@@ -10,6 +10,9 @@ import type { Data, Keys, WatchEvent, WatchOptions } from "./types.ts";
  * A watch is active before any later call on the store resolves. It ends when you leave the loop, call `return()`,
  * abort its signal, or close the store. Unread events are kept only in the store's history, so a reader that falls
  * behind a compaction gets CompactedError.
+ *
+ * A watch ends only between revisions: once it has yielded one event of a revision, it also yields the others, unless
+ * you leave the loop. To resume, watch from `modRevision + 1` of the last event that has `endsRevision`.
  */
 export class Watch<T extends Data = string> implements AsyncIterableIterator<WatchEvent<T>> {
   readonly #subscription: Subscription;
@@ -19,6 +22,8 @@ export class Watch<T extends Data = string> implements AsyncIterableIterator<Wat
   #nextRevision: number;
   /** The responses with unread events, oldest first. The events of each are reversed. */
   #unread: WatchEvent<T>[][] = [];
+  /** Whether the reader has had some events of a revision, but not all. */
+  #isWithinRevision = false;
   /** Set when no more events will arrive. The error is thrown once, after the unread events. */
   #end: { error: unknown } | undefined;
   readonly #waiting: (() => void)[] = [];
@@ -52,6 +57,7 @@ export class Watch<T extends Data = string> implements AsyncIterableIterator<Wat
     }
     const value = this.#unread[0]?.pop();
     if (value) {
+      this.#isWithinRevision = !value.endsRevision;
       if (this.#unread[0]?.length === 0) {
         this.#unread.shift();
         this.#subscription.next();
@@ -64,28 +70,27 @@ export class Watch<T extends Data = string> implements AsyncIterableIterator<Wat
     return { done: true, value: undefined };
   }
 
-  /** Ends the watch at once, and discards its unread events. */
+  /** Ends the watch, and discards its unread events, except the rest of a revision that the reader has begun. */
   async return(): Promise<IteratorResult<WatchEvent<T>, undefined>> {
-    this.#unread = [];
-    this.#finish(undefined);
+    this.#cancel(undefined);
     return { done: true, value: undefined };
   }
 
-  readonly #abort = () => {
-    this.#unread = [];
-    this.#finish(this.#signal?.reason);
-  };
+  readonly #abort = () => this.#cancel(this.#signal?.reason);
+
+  #cancel(error: unknown): void {
+    // The events are reversed, so the rest of the current revision begins at the last one that ends a revision.
+    const events = this.#unread[0] ?? [];
+    const rest = events.slice(events.findLastIndex((event) => event.endsRevision));
+    this.#unread = this.#isWithinRevision ? [rest] : [];
+    this.#finish(error);
+  }
 
   #receive(reply: Uint8Array): void {
-    const reader = new Reader(reply, this.#decode);
+    const reader = new Reader(reply, (bytes) => bytes);
     const isCreated = reader.flag();
-    const events: WatchEvent<T>[] = [];
-    try {
-      reader.list(() => events.push(reader.event()));
-    } catch (error) {
-      this.#finish(error); // the events before it are still delivered
-    }
-    events.reverse();
+    const events = this.#decodeRevisions(reader.events()).reverse();
+
     // A response has whole revisions. One without events reports progress, except for the first.
     if (!isCreated || this.#nextRevision === 0) {
       this.#nextRevision = Math.max(this.#nextRevision, (events[0]?.modRevision ?? reader.revision) + 1);
@@ -93,6 +98,22 @@ export class Watch<T extends Data = string> implements AsyncIterableIterator<Wat
     if (events.length === 0) this.#subscription.next();
     else this.#unread.push(events);
     this.#wake();
+  }
+
+  /** Decodes the keys and values of events. If that fails, it ends the watch, and returns the revisions before. */
+  #decodeRevisions(raw: WatchEvent<Uint8Array>[]): WatchEvent<T>[] {
+    const events: WatchEvent<T>[] = [];
+    try {
+      for (const { previous, ...change } of raw) {
+        const event: WatchEvent<T> = { ...change, ...decodeKeyValue(change, this.#decode) };
+        if (previous) event.previous = decodeKeyValue(previous, this.#decode);
+        events.push(event);
+      }
+    } catch (error) {
+      this.#finish(error);
+      events.length = events.findLastIndex((event) => event.endsRevision) + 1;
+    }
+    return events;
   }
 
   #finish(error: unknown): void {

@@ -315,6 +315,49 @@ test("the ends of a watch", async () => {
   ]);
 });
 
+/** Writes three revisions, each with two keys that begin with "a", and then one that does not. */
+async function openWithTransactions(value: (key: string, revision: number) => castaway.Data = () => "") {
+  const db = await open();
+  for (const revision of [2, 3, 4]) {
+    await db.txn({ success: ["a1", "a2", "b"].map((put) => ({ put, value: value(put, revision) })) });
+  }
+  return db;
+}
+
+/** Reads a watch to its end, and describes its events and its error. */
+async function describeWatch(watch: castaway.Watch, onEvent: (text: string) => unknown = () => {}) {
+  const texts: string[] = [];
+  try {
+    for await (const { key, modRevision, endsRevision } of watch) {
+      texts.push(`${key}@${modRevision}${endsRevision ? "." : ""}`);
+      await onEvent(`${key}@${modRevision}`);
+    }
+  } catch (error) {
+    texts.push((error as Error).name);
+  }
+  return texts.join(" ");
+}
+
+test.for(["a1@3", "a2@3"])("a watch that is canceled at %s ends with that revision", async (last) => {
+  const db = await openWithTransactions();
+  const abort = new AbortController();
+  const aborted = db.watch({ prefix: "a" }, { from: 2, signal: abort.signal });
+  const returned = db.watch({ prefix: "a" }, { from: 2 });
+  const closed = db.watch({ prefix: "a" }, { from: 2 });
+
+  const events = "a1@2 a2@2. a1@3 a2@3.";
+  expect(await describeWatch(aborted, (text) => text === last && abort.abort())).toBe(`${events} AbortError`);
+  expect(await describeWatch(returned, (text) => text === last && returned.return())).toBe(events);
+  expect(await describeWatch(closed, (text) => text === last && db.close())).toMatch(/a2@[34]\.$/);
+});
+
+test.for(["a1", "a2"])("a watch that can't decode %s ends before that revision", async (invalid) => {
+  const db = await openWithTransactions((key, revision) =>
+    key === invalid && revision === 3 ? Uint8Array.of(0xff) : "",
+  );
+  expect(await describeWatch(db.watch({ prefix: "a" }, { from: 2 }))).toBe("a1@2 a2@2. EncodingError");
+});
+
 test("an aborted write has an unknown outcome only once it is sent", async () => {
   const db = await open();
   await expect(db.put("a", "1", { signal: AbortSignal.abort("early") })).rejects.toBe("early");
