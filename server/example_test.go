@@ -1,6 +1,7 @@
 package server_test
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strconv"
@@ -161,4 +162,34 @@ func Example_lease() {
 	}
 	fmt.Println(response.(kv.LeaseKeepAliveResponse).TTL > 0) // false if the lease has expired
 	// Output: true
+}
+
+// A counter that starts again a minute after its first request.
+func ExampleWithLease() {
+	ctx := context.Background()
+	node, err := server.Open(server.Config{})
+	if err != nil {
+		panic(err)
+	}
+	defer node.Close()
+
+	response, err := node.Do(ctx, kv.LeaseGrantRequest{TTL: 60})
+	if err != nil {
+		panic(err)
+	}
+	_, err = node.Update(ctx, "requests/ann", func(value string, _ bool) (string, error) {
+		n, err := strconv.Atoi(cmp.Or(value, "0"))
+		return strconv.Itoa(n + 1), err
+	}, server.WithLease(response.(kv.LeaseGrantResponse).ID))
+	if err != nil {
+		panic(err)
+	}
+
+	response, err = node.Do(ctx, kv.Get("requests/ann"))
+	if err != nil {
+		panic(err)
+	}
+	counter := response.(kv.RangeResponse).KVs[0]
+	fmt.Println(counter.Value, counter.Lease != 0)
+	// Output: 1 true
 }

@@ -9,7 +9,8 @@ import (
 )
 
 // Update atomically replaces the value of a key with the result of change, and returns the revision of the write.
-// change receives the current value, and whether the key exists. The key keeps its lease.
+// change receives the current value, and whether the key exists. The key keeps its lease, and a key that Update
+// creates has none unless you pass [WithLease].
 //
 // Update writes with a compare-and-swap on the key's mod revision. If another writer came first, it calls change again
 // with the new value, so change must have no side effects. An error from change ends Update without a write.
@@ -21,13 +22,25 @@ import (
 // Update never retries after an error. If [MayHaveApplied] holds for it, the outcome is unknown, and a retry could
 // apply the change twice.
 func (n *Node) Update(
-	ctx context.Context, key string, change func(value string, exists bool) (string, error),
+	ctx context.Context, key string, change func(value string, exists bool) (string, error), options ...UpdateOption,
 ) (revision kv.Revision, err error) {
+	var lease kv.LeaseID
+	for _, option := range options {
+		lease = option.lease
+	}
+
 	for turn := minTurn; revision == 0 && err == nil; turn = min(2*turn, maxTurn) {
-		revision, err = n.tryUpdate(ctx, key, turn, change)
+		revision, err = n.tryUpdate(ctx, key, lease, turn, change)
 	}
 	return revision, err
 }
+
+// UpdateOption is an option of [Node.Update].
+type UpdateOption struct{ lease kv.LeaseID }
+
+// WithLease attaches the key to a lease if [Node.Update] creates it. If that lease does not exist then, Update returns
+// kv.ErrLeaseNotFound. A key that exists keeps its own lease, or stays without one.
+func WithLease(id kv.LeaseID) UpdateOption { return UpdateOption{id} }
 
 // A turn is how long the function of an Update can keep the other updates of its key waiting. It grows with each
 // attempt, or a slow function would always be overtaken.
@@ -35,7 +48,7 @@ const minTurn, maxTurn = time.Second, 16 * time.Second
 
 // tryUpdate is one attempt of Update. It returns revision 0 if another writer came first.
 func (n *Node) tryUpdate(
-	ctx context.Context, key string, turn time.Duration, change func(string, bool) (string, error),
+	ctx context.Context, key string, lease kv.LeaseID, turn time.Duration, change func(string, bool) (string, error),
 ) (kv.Revision, error) {
 	endTurn, err := n.updates.await(ctx, key)
 	if err != nil {
@@ -47,7 +60,7 @@ func (n *Node) tryUpdate(
 	if err != nil {
 		return 0, err
 	}
-	var current kv.KeyValue // a missing key compares as mod revision 0
+	current := kv.KeyValue{Lease: lease} // a missing key compares as mod revision 0
 	if found := response.(kv.RangeResponse).KVs; len(found) > 0 {
 		current = found[0]
 	}

@@ -171,3 +171,33 @@ func TestUpdateStopsAtErrors(t *testing.T) {
 		t.Errorf("after an error from change: the key is %+v, and the error is %v", f.get(), err)
 	}
 }
+
+// The lease is for a key that Update creates, also if the old key expires while the function runs.
+func TestUpdateWithLease(t *testing.T) {
+	f := newUpdateFixture(t)
+	for _, id := range []kv.LeaseID{1, 2, 3} {
+		f.mustDo(kv.LeaseGrantRequest{ID: id, TTL: 1000})
+	}
+	expect := func(lease kv.LeaseID, change func(string, bool) (string, error), value string, wantLease kv.LeaseID) {
+		t.Helper()
+		_, err := f.Update(t.Context(), "k", change, server.WithLease(lease))
+		if got := f.get(); err != nil || got.Value != value || got.Lease != wantLease {
+			t.Errorf("with lease %d, the key has the value %q and lease %d: %v", lease, got.Value, got.Lease, err)
+		}
+	}
+
+	expect(1, appendX, "x", 1)
+	expect(2, appendX, "xx", 1)
+	expect(2, func(value string, exists bool) (string, error) {
+		if exists {
+			f.mustDo(kv.LeaseRevokeRequest{ID: 1})
+		}
+		return value + "y", nil
+	}, "y", 2)
+	f.mustDo(kv.PutRequest{Key: "k"})
+	expect(3, appendX, "x", 0)
+
+	if _, err := f.Update(t.Context(), "new", appendX, server.WithLease(1)); !errors.Is(err, kv.ErrLeaseNotFound) {
+		t.Errorf("with a revoked lease, the error is %v", err)
+	}
+}

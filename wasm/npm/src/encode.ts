@@ -145,7 +145,7 @@ function optionalInteger(name: string, value: unknown): number {
   return value === undefined ? 0 : checkInteger(name, value, 1);
 }
 
-function checkLease(id: unknown): bigint {
+export function checkLease(id: unknown): bigint {
   const value = typeof id === "string" && /^-?\d{1,19}$/.test(id) ? BigInt(id) : undefined;
   if (value !== undefined && BigInt.asIntN(64, value) === value) return value;
   throw invalidArgument("lease", "the ID of a lease, a string with a decimal integer of 64 bits", id);

@@ -2,7 +2,7 @@ import { bindMethods } from "./bind.ts";
 import { Client } from "./client.ts";
 import type { Connect } from "./connection.ts";
 import { asBytes, asString, type Decoding, decodeError, decodeKeyValue, Reader } from "./decode.ts";
-import { type Call, checkFields, encode, LIST_OPTIONS, type Span, toBytes, toSpan } from "./encode.ts";
+import { type Call, checkFields, checkLease, encode, LIST_OPTIONS, type Span, toBytes, toSpan } from "./encode.ts";
 import { realEnvironment } from "./go.ts";
 import { Lease } from "./lease.ts";
 import { takeTurn, withTurnTimeout } from "./turns.ts";
@@ -21,6 +21,7 @@ import type {
   StoreStatus,
   Transaction,
   TxnResult,
+  UpdateOptions,
   WatchOptions,
 } from "./types.ts";
 import { Watch } from "./watch.ts";
@@ -158,7 +159,8 @@ export class Store<T extends Data = string> {
 
   /**
    * Atomically replaces the value of a key with the result of `change`, which gets undefined if the key does not
-   * exist. The key keeps its lease. If `change` throws, nothing is written.
+   * exist. The key keeps its lease, and a new key gets that of the option `lease`. If `change` throws, nothing is
+   * written.
    *
    * This is a compare-and-swap on the mod revision. If another writer came first, `change` is called again with the new
    * value. It never retries after an error: after OutcomeUnknownError, that could apply the change twice.
@@ -170,26 +172,29 @@ export class Store<T extends Data = string> {
   async update<Value extends Data>(
     name: Data,
     change: (value: T | undefined) => Value | Promise<Value>,
-    options: CallOptions = {},
+    options: UpdateOptions & CallOptions = {},
   ): Promise<{ revision: number; value: Value }> {
-    checkFields("options", options, ["signal"]);
+    checkFields("options", options, ["lease", "signal"]);
+    const { lease, signal } = options;
+    if (lease !== undefined) checkLease(lease); // a mistake must not wait until the key is missing
+
     const key = Uint8Array.from(toBytes("key", name)); // the caller may reuse a buffer
     for (let attempt = 0; ; attempt++) {
       const turn = takeTurn(`${key} in ${this.#name}`);
       try {
-        if (turn.begun) await unlessAborted(turn.begun, options.signal);
-        const current = await this.get(key, options);
+        if (turn.begun) await unlessAborted(turn.begun, signal);
+        const current = await this.get(key, { signal });
         const value = await withTurnTimeout(
           turn,
           attempt,
-          unlessAborted(change(current?.value), options.signal),
+          unlessAborted(change(current?.value), signal),
         );
         const { succeeded, revision } = await this.txn(
           {
             compare: [{ key, modRevision: current?.modRevision ?? 0 }],
-            success: [{ put: key, value, lease: current?.lease }],
+            success: [{ put: key, value, lease: current ? current.lease : lease }],
           },
-          options,
+          { signal },
         );
         if (succeeded) return { revision, value };
       } finally {

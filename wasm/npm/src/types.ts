@@ -70,6 +70,12 @@ export interface PutOptions {
   lease?: string | undefined;
 }
 
+/** The options of `store.update`. */
+export interface UpdateOptions {
+  /** The ID of the lease for the key if `update` creates it. A key that exists keeps its own lease, or stays without. */
+  lease?: string | undefined;
+}
+
 /** The options of `store.watch`. */
 export interface WatchOptions extends CallOptions {
   /** The first revision whose events are reported. The default is the next one. */

@@ -196,6 +196,25 @@ test("concurrent updates lose nothing, and keep the lease", async () => {
   await expect(db.update("n", () => Promise.reject(new Error("no")))).rejects.toThrow("no");
 });
 
+test("update gives its lease only to a key that it creates", async () => {
+  const db = await open();
+  const [first, second] = [await db.lease(600), await db.lease(600)];
+  const append = (value = "") => `${value}x`;
+  await db.update("k", append, { lease: first.id });
+  await db.update("k", append, { lease: second.id });
+  expect(await db.get("k")).toMatchObject({ value: "xx", lease: first.id });
+
+  const expireFirst = async (value?: string) => (value ? first.revoke().then(() => value) : "new");
+  await db.update("k", expireFirst, { lease: second.id });
+  expect(await db.get("k")).toMatchObject({ value: "new", lease: second.id });
+
+  await db.put("k", "");
+  await db.update("k", append, { lease: second.id });
+  expect(await db.get("k")).not.toHaveProperty("lease");
+  await expect(db.update("k", append, { lease: second as never })).rejects.toThrow(TypeError);
+  await expect(db.update("new", append, { lease: first.id })).rejects.toThrow(castaway.LeaseNotFoundError);
+});
+
 test("updates of one key take turns, but none can block the others", async () => {
   const db = await open();
   let calls = 0;
