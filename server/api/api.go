@@ -56,7 +56,8 @@ type Config struct {
 	Origins []string
 	// Hosts lists the host names that HTTP requests without TLS may be addressed to (--host-whitelist), as a defense
 	// against DNS rebinding. * means all. IP addresses, localhost and the hosts of ClientURLs are always allowed.
-	// If Hosts is empty, only connections to a loopback address are checked.
+	// If Hosts is empty, only requests that may be from a web page are checked: those with an Origin header, and GETs
+	// other than the health checks, /version and /metrics.
 	Hosts []string
 	// NoGateway disables the JSON gateway under /v3/.
 	NoGateway bool

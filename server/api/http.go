@@ -71,8 +71,8 @@ func (s *Server) checkAccess(w http.ResponseWriter, r *http.Request) bool {
 		return false
 	}
 
-	// Other machines may know the server by any name, so only an explicit list restricts them.
-	restrictsHosts := conn.IsLoopback() || len(s.config.Hosts) > 0
+	// As in etcd, an explicit list restricts programs too.
+	restrictsHosts := mayBeReboundPage(r) || len(s.config.Hosts) > 0
 	if (restrictsHosts && !s.checkHost(w, r)) || !s.checkOrigin(w, r) {
 		return false
 	}
@@ -82,9 +82,9 @@ func (s *Server) checkAccess(w http.ResponseWriter, r *http.Request) bool {
 	return r.Method != http.MethodOptions
 }
 
-// checkStatusAccess is checkAccess for ServeStatus. As in etcd, other machines may use any host name there.
+// checkStatusAccess is checkAccess for ServeStatus. As in etcd, programs may use any host name there.
 func (s *Server) checkStatusAccess(w http.ResponseWriter, r *http.Request) bool {
-	if admission.FromContext(r.Context()).IsLoopback() && !s.checkHost(w, r) {
+	if hasOrigin(r) && !s.checkHost(w, r) {
 		return false
 	}
 	return s.checkOrigin(w, r)

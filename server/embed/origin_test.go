@@ -12,6 +12,9 @@ import (
 	"github.com/castaway-kv/castaway/server/embed"
 )
 
+const upgrade = "Connection: upgrade\nUpgrade: websocket\nSec-WebSocket-Version: 13\n" +
+	"Sec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA==\n"
+
 func TestOriginsAndHosts(t *testing.T) {
 	const cors, whitelist, local = "--cors", "--host-whitelist", "Host: localhost:1\n"
 	// byDefault and withLists are the flag that the refusal names, or empty if the request is served.
@@ -21,7 +24,9 @@ func TestOriginsAndHosts(t *testing.T) {
 		{"Host: [::1]", "", ""},
 		{"Host:", "", ""},
 		{"Host: advertised:1", "", ""},
-		{"Host: listed:1", whitelist, ""},
+		{"Host: advertised:1\nOrigin: http://advertised:1", "", ""},
+		{"Host: listed:1\nOrigin: http://listed:1", whitelist, ""},
+		{"Host: evil\nOrigin: null", whitelist, whitelist},
 		{"Host: localhost.evil\nOrigin: http://localhost.evil", whitelist, whitelist},
 		{local + "Origin: http://localhost:1", "", ""},
 		{local + "Origin: http://localhost:2", cors, cors},
@@ -43,8 +48,6 @@ func TestOriginsAndHosts(t *testing.T) {
 			s := start(t, config)
 			client, metrics := s.ClientURLs()[0], s.MetricsURLs()[0]
 
-			const upgrade = "Connection: upgrade\nUpgrade: websocket\nSec-WebSocket-Version: 13\n" +
-				"Sec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA==\n"
 			for _, test := range tests {
 				flag := map[string]string{"default": test.byDefault, "lists": test.withLists}[name]
 				expectRefusal(t, client, "POST /v3/maintenance/status", test.headers, flag)
@@ -55,6 +58,32 @@ func TestOriginsAndHosts(t *testing.T) {
 			}
 			expectRefusal(t, metrics, "GET /metrics", local+"Sec-Fetch-Site: cross-site\nSec-Fetch-Dest: document", "")
 		})
+	}
+}
+
+// Without Origin, a request is from a program, unless it is a GET or a HEAD, which a page may have sent.
+func TestProgramsUseAnyHostName(t *testing.T) {
+	const whitelist, host = "--host-whitelist", "Host: unknown:1"
+	for _, hosts := range [][]string{nil, {"listed"}} {
+		s := start(t, embed.Config{
+			ClientURLs: []string{freePort}, MetricsURLs: []string{freePort}, V2: true, Profile: true, Hosts: hosts,
+		})
+		client, flag := s.ClientURLs()[0], ""
+		if hosts != nil {
+			flag = whitelist
+		}
+
+		for _, path := range []string{"/health", "/livez", "/readyz", "/version", "/metrics"} {
+			expectRefusal(t, client, "GET "+path, host, flag)
+			expectRefusal(t, s.MetricsURLs()[0], "GET "+path, host, "")
+		}
+		expectRefusal(t, client, "POST /v3/maintenance/status", host, flag)
+		expectRefusal(t, client, "PUT /v2/keys/k?value=v", host, flag)
+		expectRefusal(t, client, "GET /v3/watch", upgrade+host, flag)
+
+		for _, path := range []string{"/v2/keys/k", "/v2/keys/k?wait=true", "/v2/members", "/debug/pprof/cmdline"} {
+			expectRefusal(t, client, "GET "+path, host, whitelist)
+		}
 	}
 }
 

@@ -78,13 +78,13 @@ func ConnAt(addr net.Addr) *Conn {
 	return local.conn
 }
 
-// IsLoopback reports whether the client has connected to a loopback IP address. It is false for a nil Conn.
-func (c *Conn) IsLoopback() bool {
+// IsTCP reports whether the client has connected to an IP address. It is false for a nil Conn.
+func (c *Conn) IsTCP() bool {
 	if c == nil {
 		return false
 	}
-	local, ok := c.raw.LocalAddr().(*net.TCPAddr)
-	return ok && local.IP.IsLoopback()
+	_, ok := c.raw.LocalAddr().(*net.TCPAddr)
+	return ok
 }
 
 // RemoteHost returns the client's address without the port, which differs for each connection. It is "in-process" for a

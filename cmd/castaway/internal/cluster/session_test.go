@@ -343,7 +343,7 @@ func TestOriginsAndHosts(t *testing.T) {
 				_ = response.Body.Close() // only the status matters
 				return response.StatusCode
 			}
-			if got := [2]int{status("localhost", "http://page"), status("store", "")}; got != want {
+			if got := [2]int{status("localhost", "http://page"), status("store", "http://store")}; got != want {
 				t.Errorf("%q, %s: another origin and another host get %v, want %v", flags, url, got, want)
 			}
 		}

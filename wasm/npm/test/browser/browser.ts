@@ -40,6 +40,7 @@ export function launch(options: LaunchOptions = {}): Promise<Browser> {
       // Hidden pages of the browser's own interface take as long to load as a test.
       "--disable-features=WebUIOmniboxPopup,WebUIOmniboxAimPopup",
       `--host-resolver-rules=MAP ${INSECURE_HOST} 127.0.0.1`,
+      ...(options.args ?? []), // of two values for a flag, the later one counts
     ],
   });
 }
