@@ -348,6 +348,28 @@ func TestIgnoredOperands(t *testing.T) {
 	}
 }
 
+// The errors of the library give the limit. Those for the network keep etcd's texts.
+func TestErrorsGiveLimits(t *testing.T) {
+	n := open(t, Config{Limits: Limits{Limits: kv.Limits{RequestBytes: 200_000}, Quota: 50_000}})
+	for _, c := range []struct {
+		request kv.Request
+		want    error
+		limit   string
+	}{
+		{kv.TxnRequest{Compare: make([]kv.Compare, 129)}, kv.ErrTooManyOps, " 128 "},
+		{kv.PutRequest{Key: document, Value: document}, kv.ErrTooLarge, " 200000 "},
+		{kv.LeaseGrantRequest{TTL: kv.MaxTTL + 1}, kv.ErrTTLTooLarge, " 9000000000 "},
+		{kv.PutRequest{Key: "k", Value: document}, kv.ErrNoSpace, " 50000;"},
+	} {
+		if _, err := n.Do(t.Context(), c.request); !errors.Is(err, c.want) || !strings.Contains(err.Error(), c.limit) {
+			t.Errorf("got the error %v, want %v with%s", err, c.want, c.limit)
+		}
+		if _, err := frontend.Of(n).Do(t.Context(), c.request); err == nil || err.Error() != c.want.Error() {
+			t.Errorf("the error for the network is %v, want %v", err, c.want)
+		}
+	}
+}
+
 func TestChdir(t *testing.T) {
 	t.Chdir(t.TempDir())
 	n := open(t, Config{Dir: "data"})

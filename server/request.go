@@ -41,8 +41,10 @@ const extraScanKeys = 8 << 20
 const maxAlarms = 100
 
 // Do executes a request and waits for its response. It returns the errors of package kv, [ErrStopped], or the context's
-// error. After ErrStopped, the context's error, kv.ErrTimeout or kv.ErrResponseLost, the request may have taken effect
-// or may still do so. [MayHaveApplied] tests for these errors.
+// error. Test for them with errors.Is, because Do adds the limit to an error that reports one.
+//
+// After ErrStopped, the context's error, kv.ErrTimeout or kv.ErrResponseLost, the request may have taken effect or may
+// still do so. [MayHaveApplied] tests for these errors.
 //
 // Unlike etcd, Do refuses a comparison whose operand would be ignored, with [ErrInvalidCompare].
 //
@@ -54,7 +56,31 @@ func (n *Node) Do(ctx context.Context, request kv.Request) (kv.Response, error) 
 	if err := checkComparisons(request); err != nil {
 		return nil, err
 	}
-	return internalNode{n}.Do(ctx, request)
+
+	response, err := internalNode{n}.Do(ctx, request)
+	if err != nil {
+		return nil, n.explainLimit(err)
+	}
+	return response, nil
+}
+
+// explainLimit adds the limit to an error that reports one. The errors of package kv have etcd's texts, which lack it,
+// and must stay unchanged on the network because clients compare them.
+func (n *Node) explainLimit(err error) error {
+	switch limits := n.config.Limits; {
+	case errors.Is(err, kv.ErrTooManyOps):
+		return fmt.Errorf("%w: Compare, Success and Failure may each have %d items, and fewer in a nested transaction; "+
+			"split it, or raise Config.Limits.TxnOps", err, cmp.Or(limits.TxnOps, kv.MaxTxnOps))
+	case errors.Is(err, kv.ErrTooLarge):
+		return fmt.Errorf("%w: a write may have %d bytes; split it, or raise Config.Limits.RequestBytes",
+			err, cmp.Or(limits.RequestBytes, kv.MaxRequestBytes))
+	case errors.Is(err, kv.ErrTTLTooLarge):
+		return fmt.Errorf("%w: the maximum is %d seconds", err, int64(kv.MaxTTL))
+	case errors.Is(err, kv.ErrNoSpace) && limits.Quota >= 0:
+		return fmt.Errorf("%w: the store has %d bytes, and Config.Limits.Quota is %d; if that leaves room, "+
+			"the disk is too small or the alarm NOSPACE is still raised", err, n.Status().Size, limits.Quota)
+	}
+	return err
 }
 
 // ErrInvalidCompare is returned for a kv.Compare that etcd would accept, but that can't do what its fields say.

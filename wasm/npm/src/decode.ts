@@ -157,16 +157,31 @@ export class Reader<T extends Data> {
   }
 }
 
+/** The limits that etcd's messages don't give. They are kv.MaxTxnOps, kv.MaxRequestBytes and kv.MaxTTL. */
+const LIMITS: Record<string, string> = {
+  "etcdserver: too many operations in txn request":
+    "compare, success and failure may each have 128 items, and a nested transaction 128 less the longest list " +
+    "of its parent; split the transaction, or spread its operations over nested ones",
+  "etcdserver: request is too large": "a request may have 1.5 MiB, with all its keys and values; split it",
+  "etcdserver: too large lease TTL": "the maximum is 9000000000 seconds",
+};
+
+/** Returns the error for a request that is refused with one of etcd's messages. */
+export function invalidRequest(message: string): InvalidRequestError {
+  return new InvalidRequestError(LIMITS[message] ? `${message}: ${LIMITS[message]}` : message);
+}
+
 /** The errors in the order of nodewire.Code. */
 const ERRORS: ((message: string, revision: number) => StoreError)[] = [
-  (message) => new InvalidRequestError(message),
+  invalidRequest,
   (message) => new OutcomeUnknownError(`${message}; the write may have taken effect`),
   (message, revision) => new CompactedError(`${message}; the oldest one is ${revision}`, revision),
   (message) => new FutureRevisionError(message),
   (message) => new LeaseNotFoundError(message),
   (message) =>
     new NoSpaceError(
-      `${message}: the quota or the disk is too small for the keys, and for the history if you have set that option; ` +
+      `${message}: the quota (256 MiB by default; see status()) or the disk is too small for the keys, ` +
+        "and for the history if you have set that option; " +
         `delete keys, and call reclaimSpace(), which discards all history; ${MIN_BROWSER_SPACE}`,
     ),
   (message) =>

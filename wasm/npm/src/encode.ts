@@ -1,4 +1,5 @@
 // Encodes calls. wasm/internal/nodewire defines the format, and kv/codec.go the fields of requests.
+import { invalidRequest } from "./decode.ts";
 import { InvalidRequestError } from "./errors.ts";
 import type { Compare, Data, Keys, ListOptions, Operation, Transaction } from "./types.ts";
 
@@ -68,7 +69,7 @@ class Writer {
   #reserve(size: number): void {
     if (this.#length + size <= this.#bytes.length) return;
     if (this.#length + size > MAX_CALL_BYTES)
-      throw new InvalidRequestError("etcdserver: request is too large");
+      throw invalidRequest("etcdserver: request is too large");
     const larger = new Uint8Array(Math.min(MAX_CALL_BYTES, 2 * (this.#length + size)));
     larger.set(this.#bytes);
     this.#bytes = larger;

@@ -8,7 +8,7 @@ export class StoreError extends Error {
   override name = "StoreError";
 }
 
-/** The store has rejected a request, for example one with an empty key. The message is etcd's. */
+/** The store has rejected a request, for example one with an empty key. The message begins with etcd's. */
 export class InvalidRequestError extends StoreError {
   override name = "InvalidRequestError";
 }

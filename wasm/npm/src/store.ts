@@ -151,7 +151,7 @@ export class Store<T extends Data = string> {
   /**
    * Executes a transaction atomically. If a comparison is false, the call does not throw, but returns `succeeded:
    * false`. Each of `compare`, `success` and `failure` may have up to 128 items, and a branch may change a key only
-   * once.
+   * once. An item may be a nested transaction, so 64 of them can have 64 operations each.
    */
   async txn(transaction: Transaction, options: CallOptions = {}): Promise<TxnResult<T>> {
     return (await this.#send(encode.txn(transaction), options)).result() as TxnResult<T>;

@@ -1,4 +1,4 @@
-// History that the program has not asked for never makes a write fail.
+// History that the program has not asked for gives way to writes.
 import fs from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";

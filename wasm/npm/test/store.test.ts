@@ -186,6 +186,18 @@ test("a transaction executes one branch", async () => {
   expect(await db.txn(txn)).toMatchObject({ succeeded: false, revision: 3, responses: [{ kvs: [] }] });
 });
 
+test("nested transactions write more than 128 keys in one revision", async () => {
+  const db = await open();
+  const nested = (puts: number) => ({
+    success: Array.from({ length: 64 }, (_, i) => ({
+      success: Array.from({ length: puts }, (_, j) => ({ put: `${i}/${j}`, value: "" })),
+    })),
+  });
+  await expect(db.txn(nested(65))).rejects.toThrow("too many operations");
+  await db.txn(nested(64));
+  expect(await db.list(undefined, { limit: 1 })).toMatchObject({ revision: 2, count: 4096 });
+});
+
 test("concurrent updates lose nothing, and keep the lease", async () => {
   const db = await open();
   const lease = await db.lease(600);
@@ -468,8 +480,8 @@ test("invalid arguments change nothing", async () => {
     [() => db.put("k", "v", { lease: "1" }), "lease not found"],
     [() => db.put("k", "v", { lease: String(2n ** 63n) }), "lease: expected the ID of a lease"],
     [() => db.put("k", "v", { ttl: 5 }), 'only the fields lease, signal, found "ttl"'],
-    [() => db.put("k", new Uint8Array(2 << 20)), "too large"],
-    [() => db.put("k", new Uint8Array(20 << 20)), "too large"],
+    [() => db.put("k", new Uint8Array(2 << 20)), "too large: a request may have 1.5 MiB"],
+    [() => db.put("k", new Uint8Array(20 << 20)), "too large: a request may have 1.5 MiB"],
     [() => db.get({ prefix: "k" }), "key: expected a string"],
     [() => db.get("k", { revision: 0 }), "revision: expected a whole number of at least 1"],
     [() => db.list("k"), "expected {prefix}"],
@@ -487,6 +499,8 @@ test("invalid arguments change nothing", async () => {
     [() => db.txn({ success: [Promise.resolve()] }), "found a promise"],
     [() => db.txn(cyclic), "nested more than"],
     [() => db.update("k", () => {}), "value: expected a string"],
+    [() => db.txn({ success: Array(129).fill({ get: "k" }) }), "may each have 128 items"],
+    [() => db.lease(9e9 + 1), "the maximum is 9000000000 seconds"],
     [() => db.lease(0.5), "ttl: expected a whole number"],
     [() => castaway.open(""), "open: expected the path"],
     [() => castaway.open(undefined, { quota: 2 ** 32 }), "quota: expected at most"],
