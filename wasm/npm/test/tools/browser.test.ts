@@ -87,7 +87,9 @@ test.for(["iife", "esm"])("esbuild names the options that it needs: %s", async (
 
 test("esbuild works as in the guide", async () => {
   const [project, code] = [newProject(tools.esbuild), example("esbuild")];
-  writeFileSync(path.join(project.root, "main.js"), `${code}window.castaway = { open: openData };`);
+  // The guide's next example awaits at the top level.
+  const main = `${code}await (await openData()).close(); window.castaway = { open: openData };`;
+  writeFileSync(path.join(project.root, "main.js"), main);
   await expectDurableStore(await bundle(project, code.slice("// ".length, code.indexOf("\n"))));
 });
 
