@@ -68,8 +68,7 @@ class Writer {
 
   #reserve(size: number): void {
     if (this.#length + size <= this.#bytes.length) return;
-    if (this.#length + size > MAX_CALL_BYTES)
-      throw invalidRequest("etcdserver: request is too large");
+    if (this.#length + size > MAX_CALL_BYTES) throw invalidRequest("etcdserver: request is too large");
     const larger = new Uint8Array(Math.min(MAX_CALL_BYTES, 2 * (this.#length + size)));
     larger.set(this.#bytes);
     this.#bytes = larger;

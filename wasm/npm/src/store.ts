@@ -2,7 +2,16 @@ import { bindMethods } from "./bind.ts";
 import { Client } from "./client.ts";
 import type { Connect } from "./connection.ts";
 import { asBytes, asString, type Decoding, decodeError, decodeKeyValue, Reader } from "./decode.ts";
-import { type Call, checkFields, checkLease, encode, LIST_OPTIONS, type Span, toBytes, toSpan } from "./encode.ts";
+import {
+  type Call,
+  checkFields,
+  checkLease,
+  encode,
+  LIST_OPTIONS,
+  type Span,
+  toBytes,
+  toSpan,
+} from "./encode.ts";
 import { realEnvironment } from "./go.ts";
 import { Lease } from "./lease.ts";
 import { takeTurn, withTurnTimeout } from "./turns.ts";
@@ -184,11 +193,7 @@ export class Store<T extends Data = string> {
       try {
         if (turn.begun) await unlessAborted(turn.begun, signal);
         const current = await this.get(key, { signal });
-        const value = await withTurnTimeout(
-          turn,
-          attempt,
-          unlessAborted(change(current?.value), signal),
-        );
+        const value = await withTurnTimeout(turn, attempt, unlessAborted(change(current?.value), signal));
         const { succeeded, revision } = await this.txn(
           {
             compare: [{ key, modRevision: current?.modRevision ?? 0 }],

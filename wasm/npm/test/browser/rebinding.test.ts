@@ -9,7 +9,12 @@ import { isFirefox, launch } from "./browser.ts";
 
 /** Starts a server on all addresses, and returns its port. */
 async function serve(...flags: string[]): Promise<string> {
-  const server = spawn(castawayPath, ["serve", "--memory", "--listen-client-urls=http://0.0.0.0:0", ...flags]);
+  const server = spawn(castawayPath, [
+    "serve",
+    "--memory",
+    "--listen-client-urls=http://0.0.0.0:0",
+    ...flags,
+  ]);
   const exited = once(server, "exit");
   onTestFinished(() => (server.kill() ? exited.then(() => {}) : undefined));
 
@@ -36,7 +41,9 @@ async function attack(): Promise<Record<string, boolean>> {
   const frame = Object.assign(document.createElement("iframe"), { name: "result" });
   const form = Object.assign(document.createElement("form"), { method: "POST", target: frame.name });
   form.action = "/v2/keys/queue?value=v";
-  document.head.append(Object.assign(document.createElement("meta"), { name: "referrer", content: "no-referrer" }));
+  document.head.append(
+    Object.assign(document.createElement("meta"), { name: "referrer", content: "no-referrer" }),
+  );
   document.body.append(frame, form);
   await new Promise((resolve) => {
     frame.onload = resolve;

@@ -238,7 +238,9 @@ describe("several tabs", () => {
     await openStore(a, "relaxed", { noSync: true });
     expect(await b.evaluate(() => errorOf(castaway.open("relaxed")))).toMatch(/another tab .*noSync: true/);
     const options = { noSync: true, history: 5 } as const;
-    expect(await b.evaluate((o) => errorOf(castaway.open("relaxed", o)), options)).toMatch(/history: automatic/);
+    expect(await b.evaluate((o) => errorOf(castaway.open("relaxed", o)), options)).toMatch(
+      /history: automatic/,
+    );
     await openStore(b, "relaxed", { noSync: true });
   });
 
