@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"hash/maphash"
 	"maps"
 	"math"
@@ -25,7 +26,7 @@ type hold struct {
 const (
 	// longHold is how long a loop may work on one page. Kubernetes gives the readers of its pages five minutes too.
 	longHold = 5 * time.Minute
-	// shortHold is the same for a page after which there may well be no other read.
+	// shortHold is the same for a read after which there may well be no other read.
 	shortHold = 5 * time.Second
 	// maxHolds limits the memory of the holds, and the time to visit them. Further loops have only the budget.
 	maxHolds = 1024
@@ -40,8 +41,16 @@ func (t holdTable) removeExpired() {
 	maps.DeleteFunc(t, func(_ uint64, h hold) bool { return !now.Before(h.expires) })
 }
 
-// oldest returns the oldest revision that is held, or math.MaxInt64. It ends the holds before that revision, which have
-// expired or for which fits is false.
+// makeRoom reports whether another hold fits, if necessary after removing those that have expired.
+func (t holdTable) makeRoom() bool {
+	if len(t) >= maxHolds {
+		t.removeExpired()
+	}
+	return len(t) < maxHolds
+}
+
+// oldest returns the oldest revision that is held, or math.MaxInt64. On the way, it ends the holds that have
+// expired, and older ones for which fits is false.
 func (t holdTable) oldest(fits func(hold) bool) kv.Revision {
 	t.removeExpired()
 	oldest := kv.Revision(math.MaxInt64)
@@ -57,41 +66,47 @@ func (t holdTable) oldest(fits func(hold) bool) kv.Revision {
 	return oldest
 }
 
-// addHold begins or renews the hold of a reader. The caller must hold n.mu.
+// addHold begins or renews the hold of a reader.
 func (n *Node) addHold(reader uint64, revision kv.Revision, duration time.Duration, extraBytes int64) {
-	now, store := time.Now(), n.replica.Store()
-	h := n.holds[reader]
-	if isNew := !now.Before(h.expires); isNew {
-		if len(n.holds) >= maxHolds {
-			n.holds.removeExpired()
+	n.locked(func() {
+		now := time.Now()
+		h := n.holds[reader]
+		if isNew := !now.Before(h.expires); isNew {
+			if !n.holds.makeRoom() {
+				return
+			}
+			optional := n.replica.Store().CompactableBytes(n.oldestRetained())
+			h.budget = historyBudget(n.replica.Machine().Size() - optional)
 		}
-		if len(n.holds) >= maxHolds {
-			return
-		}
-		h.budget = historyBudget(n.replica.Machine().Size() - store.CompactableBytes(n.oldestRetained()))
-	}
-	n.holds[reader] = hold{revision: revision, expires: now.Add(duration), budget: h.budget, extraBytes: extraBytes}
+		n.holds[reader] = hold{revision: revision, expires: now.Add(duration), budget: h.budget, extraBytes: extraBytes}
+	})
 }
 
-// holdForNextPage holds the revision of a read that has succeeded, if that read looks like a page of a loop.
-func (n *Node) holdForNextPage(request kv.Request, response kv.Response) {
-	r, _ := request.(kv.RangeRequest)
-	page, _ := response.(kv.RangeResponse)
-	if r.Limit <= 0 || r.End == "" || n.config.Compaction.KeepAll {
+// holdForNextRead holds the revision of a read that has succeeded, if that read may be part of a loop.
+func (n *Node) holdForNextRead(request kv.Request, response kv.Response) {
+	r, isRange := request.(kv.RangeRequest)
+	if !isRange || n.config.Compaction.KeepAll {
 		return
 	}
 
-	switch reader := pageReader(&r); {
+	page, _ := response.(kv.RangeResponse)
+	switch {
 	case page.More && r.Revision > 0:
-		n.locked(func() { n.addHold(reader, r.Revision, longHold, maxReaderBytes) })
+		n.addHold(pageReader(&r), r.Revision, longHold, maxReaderBytes)
 	case page.More:
 		// This is a first page, or just a look at the head of a queue, which must not cost much memory.
-		n.locked(func() { n.addHold(reader, page.Revision, shortHold, 0) })
-	case r.Revision > 0:
+		n.addHold(pageReader(&r), page.Revision, shortHold, 0)
+	case r.Revision > 0 && r.Limit > 0 && r.End != "":
 		// This is the last page, but some loops read on until they get an empty one.
-		n.locked(func() { n.addHold(reader, r.Revision, shortHold, maxReaderBytes) })
+		n.addHold(pageReader(&r), r.Revision, shortHold, maxReaderBytes)
+	case r.Revision > 0:
+		// A loop may also list the keys first, and then get each value at the revision of that list.
+		n.addHold(otherReaders, r.Revision, shortHold, 0)
 	}
 }
+
+// otherReaders is the one ID for all reads without pages, which would otherwise fill the table.
+const otherReaders = math.MaxUint64
 
 var pageReaderSeed = maphash.MakeSeed()
 
@@ -109,12 +124,7 @@ func pageReader(r *kv.RangeRequest) uint64 {
 }
 
 func (n internalNode) Hold(reader uint64, revision kv.Revision) {
-	n.locked(func() {
-		if revision == 0 {
-			revision = n.replica.Store().Revision()
-		}
-		n.addHold(reader, revision, longHold, maxReaderBytes)
-	})
+	n.addHold(reader, cmp.Or(revision, n.Status().Revision), longHold, maxReaderBytes)
 }
 
 func (n internalNode) Release(reader uint64) {

@@ -1,7 +1,6 @@
 package server
 
 import (
-	"errors"
 	"fmt"
 	"testing"
 	"testing/synctest"
@@ -94,6 +93,19 @@ func TestLoopsOverAllKeysFinish(t *testing.T) {
 	}
 }
 
+func TestLoopWithoutPagesFinishes(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := open(t, Config{})
+		putDocuments(t, n, 200, 0)
+		list := mustDo(t, n, kv.RangeRequest{Span: kv.Prefix("doc/"), KeysOnly: true}).(kv.RangeResponse)
+		for _, found := range list.KVs {
+			mustDo(t, n, kv.RangeRequest{Span: kv.Span{Key: found.Key}, Revision: list.Revision})
+			mustDo(t, n, kv.DeleteRangeRequest{Span: kv.Span{Key: found.Key}})
+			time.Sleep(time.Second)
+		}
+	})
+}
+
 // A reader takes one page, and does not come back. A document is then overwritten until the revision is gone.
 func TestHoldsAreLimitedInBytes(t *testing.T) {
 	for name, c := range map[string]struct {
@@ -130,15 +142,16 @@ func TestHoldsEnd(t *testing.T) {
 			n := open(t, Config{})
 			putDocuments(t, n, 100, 0)
 			frontend.Of(n).Hold(1, 0)
-			read := kv.RangeRequest{Span: kv.Span{Key: "doc/0000"}, Revision: n.Status().Revision}
 			mustDo(t, n, kv.DeleteRangeRequest{Span: kv.Prefix("")})
 
 			time.Sleep(longHold - time.Minute)
-			mustDo(t, n, read)
+			if compacted := n.Status().Compacted; compacted > 101 {
+				t.Errorf("%s: the held revision is gone after a compaction at %d", name, compacted)
+			}
 			end(n)
 			time.Sleep(2 * idleCheckDelay)
-			if _, err := n.Do(t.Context(), read); !errors.Is(err, kv.ErrCompacted) {
-				t.Errorf("%s: the read has the error %v", name, err)
+			if size := n.Status().Size; size > minHistoryBytes {
+				t.Errorf("%s: the store still has %d bytes", name, size)
 			}
 		})
 	}

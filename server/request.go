@@ -151,7 +151,7 @@ func (n *Node) do(ctx context.Context, request kv.Request, admitted func()) (kv.
 		err = kv.ErrResponseLost
 	}
 	if err == nil {
-		n.holdForNextPage(request, response)
+		n.holdForNextRead(request, response)
 	}
 	return response, err
 }
