@@ -18,8 +18,8 @@ import (
 // Compaction says how much history a node keeps. Current values always stay, however old they are. Set one field at
 // most.
 //
-// All other history is optional, and is limited by its size: when it exceeds both 8 MiB and twice the size of the
-// current values, it is cut to half of that. The zero value keeps only such history.
+// History that no field guarantees is optional, and is limited by its size: when it exceeds both 8 MiB and twice the
+// size of the current values, it is cut to half of that. The zero value keeps only such history.
 //
 // Two kinds of readers can hold back 128 MiB more: a watch that lags, and a loop that reads a range in pages, with a
 // Limit and a fixed Revision. Such a loop may rewrite or delete the keys as it goes, and take five minutes per page.
@@ -37,8 +37,8 @@ type Compaction struct {
 	KeepAll bool
 }
 
-// Optional history is what a Compaction does not guarantee to keep. Its budget is at least minHistoryBytes, and a reader
-// can make it exceed the budget by maxReaderBytes.
+// Optional history is what a Compaction does not guarantee to keep. Its budget is at least minHistoryBytes, and a
+// reader can make it exceed the budget by maxReaderBytes.
 const (
 	minHistoryBytes = 8 << 20
 	maxReaderBytes  = 128 << 20
