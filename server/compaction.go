@@ -23,6 +23,7 @@ import (
 //
 // Two kinds of readers can hold back 128 MiB more: a watch that lags, and a loop that reads a range in pages, with a
 // Limit and a fixed Revision. Such a loop may rewrite or delete the keys as it goes, and take five minutes per page.
+// It has only five seconds for the last page, and for a first page without a Revision.
 //
 // The node compacts as it is written to, and a second after the last write, so short-lived programs need no other
 // setting. Optional history gives way when the quota or the disk runs short, and the node then disarms the alarm
@@ -179,56 +180,92 @@ func (c *Config) scheduledAge() time.Duration {
 // oldestWatched returns the first revision that a watcher needs, also for PrevKV. The caller must hold n.mu.
 func (n *Node) oldestWatched() kv.Revision { return n.replica.Machine().Watches().OldestNeeded() - 1 }
 
+// optionalHistory describes the history that a compaction may discard. It is valid while Node.mu is held.
+type optionalHistory struct {
+	store *mvcc.Store
+	// The optional history is that from the revision oldest up to the revision retained.
+	oldest, retained kv.Revision
+	// bytes is the size of the optional history, and required that of the rest of the store.
+	bytes, required int64
+	// room is how many bytes the quota leaves for optional history.
+	room int64
+}
+
+// optionalHistory describes the history before a revision, for a store that is about to grow by some bytes. The caller
+// must hold n.mu.
+func (n *Node) optionalHistory(retained kv.Revision, growth int64) optionalHistory {
+	store := n.replica.Store()
+	h := optionalHistory{store: store, oldest: max(0, store.Compacted()), retained: retained, room: math.MaxInt64}
+	h.bytes = store.CompactableBytes(retained)
+	h.required = n.replica.Machine().Size() - h.bytes
+	if n.config.Limits.Quota >= 0 {
+		h.room = n.config.Limits.Quota - h.required - growth
+	}
+	return h
+}
+
+// bytesFrom returns how much optional history a compaction at a revision leaves.
+func (h *optionalHistory) bytesFrom(revision kv.Revision) int64 {
+	return h.bytes - h.store.CompactableBytes(min(revision, h.retained))
+}
+
+// revisionLeaving returns the first revision at which a compaction leaves at most that much optional history.
+func (h *optionalHistory) revisionLeaving(bytes int64) kv.Revision {
+	return h.oldest + kv.Revision(sort.Search(int(h.retained-h.oldest), func(i int) bool {
+		return h.bytesFrom(h.oldest+kv.Revision(i)) <= bytes
+	}))
+}
+
+// oldestNeeded returns the first revision to keep for watchers and holds. A reader that takes too much space beyond
+// the budget does not count, and loses its hold. The caller must hold n.mu.
+func (n *Node) oldestNeeded(history *optionalHistory, budget int64) kv.Revision {
+	needed := min(history.retained, n.oldestWatched())
+	if limit := min(history.room/2, budget+maxReaderBytes); history.bytesFrom(needed) > limit {
+		needed = history.revisionLeaving(limit / 2)
+	}
+
+	n.holds.removeExpired()
+	for _, reader := range n.holds.oldestFirst() {
+		h := n.holds[reader]
+		if h.revision >= needed {
+			break
+		}
+		limit := min(history.room, max(budget, h.budget)+h.extraBytes)
+		if h.revision >= history.oldest && history.bytesFrom(h.revision) < limit {
+			return h.revision
+		}
+		delete(n.holds, reader)
+	}
+	return needed
+}
+
 // planCompaction returns the revision at which to compact before the store grows by some bytes, or 0. The caller must
 // hold n.mu.
 func (n *Node) planCompaction(growth int64) kv.Revision {
-	store, retained := n.replica.Store(), n.oldestRetained()
-	oldest, optional := max(0, store.Compacted()), store.CompactableBytes(retained)
-	required := n.replica.Machine().Size() - optional
-	room := int64(math.MaxInt64)
-	if n.config.Limits.Quota >= 0 {
-		room = n.config.Limits.Quota - required - growth
-	}
-	if room <= 0 { // a write that can't fit anyway must not cost the history
+	history := n.optionalHistory(n.oldestRetained(), growth)
+	if history.room <= 0 { // a write that can't fit anyway must not cost the history
 		return 0
 	}
+	fitsQuota := history.bytes < history.room
 
-	budget := min(historyBudget(required), room/2)
+	budget := min(historyBudget(history.required), history.room/2)
 	if n.config.etcdSchedule && !n.isDiskSmall() {
-		if optional < room { // until the write would exceed the quota, only the timer compacts
+		if fitsQuota { // until the write would exceed the quota, only the timer compacts
 			return 0
 		}
-		budget = room / 2
+		budget = history.room / 2
 	}
-	if optional <= budget {
+	if history.bytes <= budget {
 		return 0
 	}
 
-	// bytesFrom returns how much optional history a compaction at a revision leaves.
-	bytesFrom := func(revision kv.Revision) int64 { return optional - store.CompactableBytes(min(revision, retained)) }
-	// revisionLeaving returns the first revision at which a compaction leaves at most that much optional history.
-	revisionLeaving := func(bytes int64) kv.Revision {
-		return oldest + kv.Revision(sort.Search(int(retained-oldest), func(i int) bool {
-			return bytesFrom(oldest+kv.Revision(i)) <= bytes
-		}))
-	}
-
-	// Readers keep the revisions that they still need, unless that takes too much space.
-	needed := min(retained, n.oldestWatched())
-	if limit := min(room/2, budget+maxReaderBytes); bytesFrom(needed) > limit {
-		needed = revisionLeaving(limit / 2)
-	}
-	needed = min(needed, n.holds.oldest(func(h hold) bool {
-		limit := min(room, max(budget, h.budget)+h.extraBytes)
-		return h.revision >= oldest && bytesFrom(h.revision) < limit
-	}))
-
 	// Each compaction copies the history that remains, so a small gain is only worth it if the write needs the space.
-	if optional < room && store.CompactableBytes(needed) < budget/2 {
+	needed := n.oldestNeeded(&history, budget)
+	if fitsQuota && history.store.CompactableBytes(needed) < budget/2 {
 		n.compactor.scheduleIdleCheck() // the readers may finish without another write
 		return 0
 	}
-	return min(needed, revisionLeaving(budget/2))
+	return min(needed, history.revisionLeaving(budget/2))
 }
 
 // limitHistory compacts the history if that is due, unless another goroutine is at it. Each write calls it first.
@@ -435,8 +472,8 @@ func (n *Node) compactEvery(interval time.Duration, noteTime func()) {
 
 		var target kv.Revision
 		n.locked(func() {
-			held := n.holds.oldest(func(h hold) bool { return h.revision >= n.replica.Store().Compacted() })
-			target = min(n.oldestScheduled(), n.oldestWatched(), held)
+			history := n.optionalHistory(n.oldestScheduled(), 0)
+			target = n.oldestNeeded(&history, historyBudget(history.required))
 		})
 		_ = n.compact(context.Background(), target) // it logs its errors
 

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"hash/maphash"
 	"maps"
-	"math"
+	"slices"
 	"time"
 
 	"github.com/castaway-kv/castaway/kv"
@@ -30,6 +30,8 @@ const (
 	shortHold = 5 * time.Second
 	// maxHolds limits the memory of the holds, and the time to visit them. Further loops have only the budget.
 	maxHolds = 1024
+	// maxShortHolds is the size of the table from which it takes no short holds, to leave room for the loops.
+	maxShortHolds = 256
 )
 
 // holdTable has the holds of a node by the ID of their reader. Node.mu guards it.
@@ -41,44 +43,40 @@ func (t holdTable) removeExpired() {
 	maps.DeleteFunc(t, func(_ uint64, h hold) bool { return !now.Before(h.expires) })
 }
 
-// makeRoom reports whether another hold fits, if necessary after removing those that have expired.
-func (t holdTable) makeRoom() bool {
-	if len(t) >= maxHolds {
+// makeRoom reports whether another hold of some duration fits, if necessary after removing those that have expired.
+func (t holdTable) makeRoom(duration time.Duration) bool {
+	limit := maxHolds
+	if duration == shortHold {
+		limit = maxShortHolds
+	}
+
+	if len(t) >= limit {
 		t.removeExpired()
 	}
-	return len(t) < maxHolds
+	return len(t) < limit
 }
 
-// oldest returns the oldest revision that is held, or math.MaxInt64. On the way, it ends the holds that have
-// expired, and older ones for which fits is false.
-func (t holdTable) oldest(fits func(hold) bool) kv.Revision {
-	t.removeExpired()
-	oldest := kv.Revision(math.MaxInt64)
-	for reader, h := range t {
-		switch {
-		case h.revision >= oldest:
-		case fits(h):
-			oldest = h.revision
-		default:
-			delete(t, reader)
-		}
-	}
-	return oldest
+// oldestFirst returns the readers, ordered by the revisions that they hold.
+func (t holdTable) oldestFirst() []uint64 {
+	return slices.SortedFunc(maps.Keys(t), func(a, b uint64) int { return cmp.Compare(t[a].revision, t[b].revision) })
 }
 
-// addHold begins or renews the hold of a reader.
+// addHold begins or renews the hold of a reader. A renewed hold keeps its budget, and the older of the two revisions.
 func (n *Node) addHold(reader uint64, revision kv.Revision, duration time.Duration, extraBytes int64) {
 	n.locked(func() {
 		now := time.Now()
 		h := n.holds[reader]
 		if isNew := !now.Before(h.expires); isNew {
-			if !n.holds.makeRoom() {
+			if !n.holds.makeRoom(duration) {
 				return
 			}
-			optional := n.replica.Store().CompactableBytes(n.oldestRetained())
-			h.budget = historyBudget(n.replica.Machine().Size() - optional)
+			h = hold{revision: revision, budget: historyBudget(n.optionalHistory(n.oldestRetained(), 0).required)}
 		}
-		n.holds[reader] = hold{revision: revision, expires: now.Add(duration), budget: h.budget, extraBytes: extraBytes}
+
+		h.revision = min(h.revision, revision)
+		h.expires = now.Add(duration)
+		h.extraBytes = extraBytes
+		n.holds[reader] = h
 	})
 }
 
@@ -94,21 +92,24 @@ func (n *Node) holdForNextRead(request kv.Request, response kv.Response) {
 	case page.More && r.Revision > 0:
 		n.addHold(pageReader(&r), r.Revision, longHold, maxReaderBytes)
 	case page.More:
-		// This is a first page, or just a look at the head of a queue, which must not cost much memory.
-		n.addHold(pageReader(&r), page.Revision, shortHold, 0)
+		// This is a first page, or just a look at the head of a queue, which must not cost much memory. Such reads are
+		// frequent, so all those of one second share a hold.
+		n.addHold(readerID(time.Now().Unix()), page.Revision, shortHold, 0)
 	case r.Revision > 0 && r.Limit > 0 && r.End != "":
 		// This is the last page, but some loops read on until they get an empty one.
 		n.addHold(pageReader(&r), r.Revision, shortHold, maxReaderBytes)
 	case r.Revision > 0:
 		// A loop may also list the keys first, and then get each value at the revision of that list.
-		n.addHold(otherReaders, r.Revision, shortHold, 0)
+		n.addHold(readerID(r.Revision), r.Revision, shortHold, 0)
 	}
 }
 
-// otherReaders is the one ID for all reads without pages, which would otherwise fill the table.
-const otherReaders = math.MaxUint64
+var readerSeed = maphash.MakeSeed()
 
-var pageReaderSeed = maphash.MakeSeed()
+// readerID returns the ID of the reader whose requests have something in common.
+func readerID(common any) uint64 {
+	return maphash.Comparable(readerSeed, common)
+}
 
 // pageReader returns an ID that is the same for all pages of a loop: they share their revision, and the end of the
 // range towards which the loop moves.
@@ -118,9 +119,9 @@ func pageReader(r *kv.RangeRequest) uint64 {
 		revision kv.Revision
 	}
 	if r.Order == kv.SortDescend {
-		return maphash.Comparable(pageReaderSeed, loop{r.Key, r.Revision})
+		return readerID(loop{r.Key, r.Revision})
 	}
-	return maphash.Comparable(pageReaderSeed, loop{r.End, r.Revision})
+	return readerID(loop{r.End, r.Revision})
 }
 
 func (n internalNode) Hold(reader uint64, revision kv.Revision) {

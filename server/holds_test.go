@@ -2,11 +2,13 @@ package server
 
 import (
 	"fmt"
+	"iter"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/kv/watch"
 	"github.com/castaway-kv/castaway/server/frontend"
 )
 
@@ -85,7 +87,10 @@ func TestLoopsOverAllKeysFinish(t *testing.T) {
 			}
 
 			time.Sleep(shortHold + 2*idleCheckDelay)
-			current := count(t, n, "") * int64(len(document))
+			current := int64(0)
+			for _, found := range mustDo(t, n, kv.RangeRequest{Span: kv.Prefix("")}).(kv.RangeResponse).KVs {
+				current += int64(len(found.Value))
+			}
 			if size := n.Status().Size; size > current+historyBudget(current) {
 				t.Errorf("%s: the store has %d bytes after the loop", name, size)
 			}
@@ -93,6 +98,7 @@ func TestLoopsOverAllKeysFinish(t *testing.T) {
 	}
 }
 
+// Other readers look at newer revisions meanwhile, which must not end the hold of the loop.
 func TestLoopWithoutPagesFinishes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := open(t, Config{})
@@ -101,9 +107,60 @@ func TestLoopWithoutPagesFinishes(t *testing.T) {
 		for _, found := range list.KVs {
 			mustDo(t, n, kv.RangeRequest{Span: kv.Span{Key: found.Key}, Revision: list.Revision})
 			mustDo(t, n, kv.DeleteRangeRequest{Span: kv.Span{Key: found.Key}})
+			mustDo(t, n, kv.RangeRequest{Span: kv.Span{Key: "other"}, Revision: n.Status().Revision})
 			time.Sleep(time.Second)
 		}
 	})
+}
+
+func TestFirstPageIsHeldBesideOtherReaders(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := open(t, Config{})
+		putDocuments(t, n, 200, 0)
+		visited, err := forEachPage(t, n, kv.RangeRequest{Limit: 199}, func(key string) {
+			mustDo(t, n, kv.DeleteRangeRequest{Span: kv.Span{Key: key}})
+			mustDo(t, n, kv.RangeRequest{Span: kv.Prefix("doc/"), Limit: 1})
+			time.Sleep(20 * time.Millisecond)
+		})
+		if visited != 200 || err != nil {
+			t.Errorf("the loop has ended after %d keys, with the error %v", visited, err)
+		}
+	})
+}
+
+// With etcd's schedule, no write compacts before the quota is reached. So the timer must limit what readers hold back.
+func TestTimerLimitsReaders(t *testing.T) {
+	for name, stall := range map[string]func(*testing.T, *Node){
+		"watch": func(t *testing.T, n *Node) {
+			next, stop := iter.Pull2(n.Watch(t.Context(), watch.CreateRequest{Span: kv.Prefix(""), Start: 2}))
+			t.Cleanup(stop)
+			if _, err, _ := next(); err != nil {
+				t.Fatal(err)
+			}
+		},
+		"read": func(t *testing.T, n *Node) {
+			go func() {
+				for err := error(nil); err == nil; time.Sleep(time.Second) {
+					_, err = n.Do(t.Context(), kv.RangeRequest{Span: kv.Span{Key: "doc"}, Revision: 2})
+				}
+			}()
+			t.Cleanup(func() { time.Sleep(2 * time.Second) })
+		},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			n := open(t, Config{Compaction: Compaction{Revisions: 1}, etcdSchedule: true})
+			put(t, n, "doc", "")
+			stall(t, n)
+			for n.Status().Size < 2*maxReaderBytes {
+				put(t, n, "doc", document)
+			}
+
+			time.Sleep(301 * time.Second)
+			if size := n.Status().Size; size > maxReaderBytes {
+				t.Errorf("%s: the store has %d bytes after the timer's compaction", name, size)
+			}
+		})
+	}
 }
 
 // A reader takes one page, and does not come back. A document is then overwritten until the revision is gone.
@@ -163,16 +220,24 @@ func TestHoldsAreLimitedInNumber(t *testing.T) {
 		putDocuments(t, n, 2, 0)
 		readPages := func(count int) (holds int) {
 			for i := range count {
-				mustDo(t, n, kv.RangeRequest{Span: kv.Span{Key: "a", End: fmt.Sprint("z", count, i)}, Limit: 1})
+				span := kv.Span{Key: "a", End: fmt.Sprint("z", count, i)}
+				mustDo(t, n, kv.RangeRequest{Span: span, Limit: 1, Revision: 3})
 			}
 			n.locked(func() { holds = len(n.holds) })
 			return holds
 		}
 
-		if holds := readPages(maxHolds + 1); holds != maxHolds {
-			t.Errorf("there are %d holds", holds)
+		for range maxHolds {
+			put(t, n, "k", "")
+			mustDo(t, n, kv.RangeRequest{Span: kv.Span{Key: "k"}, Revision: n.Status().Revision})
 		}
-		time.Sleep(shortHold)
+		if holds := readPages(1); holds != maxShortHolds+1 {
+			t.Errorf("there are %d holds after many short reads and one page", holds)
+		}
+		if holds := readPages(maxHolds); holds != maxHolds {
+			t.Errorf("there are %d holds after many pages", holds)
+		}
+		time.Sleep(longHold)
 		if holds := readPages(1); holds != 1 {
 			t.Errorf("there are %d holds after the others have expired", holds)
 		}

@@ -29,7 +29,7 @@ type Node interface {
 	// Watch opens a stream without watchers. The caller must close it.
 	Watch(ctx context.Context) WatchStream
 	// Hold keeps a revision readable for five minutes, within the limits of server.Compaction. Revision 0 is the
-	// current one. The caller chooses a random ID for its reader, whose next Hold replaces this one.
+	// current one. The caller chooses a random ID for its reader, whose next Hold renews this one.
 	Hold(reader uint64, revision kv.Revision)
 	// Release ends the hold of a reader, if it has one.
 	Release(reader uint64)
