@@ -70,7 +70,7 @@ func toKinds(names []string) (kinds []faults.Kind) {
 
 // serve serves gRPC and JSON for a member of a simulated cluster.
 func serve(m *simserver.Member, l net.Listener) {
-	_ = m.NewServer(simserver.ListenConfig{Hosts: localHosts}).Serve(l, nil) // the engine ends before the cluster does
+	_ = m.NewServer(simserver.ListenConfig{}).Serve(l, nil) // the engine ends before the cluster does
 }
 
 // control executes a command that has no result.

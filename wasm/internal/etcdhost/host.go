@@ -118,16 +118,13 @@ func (h *Host) execute(ctx context.Context, o *operation, command []byte, r *Res
 // errNoMember is the error of dialing a member that does not exist.
 var errNoMember = errors.New("connection refused: there is no such member")
 
-// localHosts turns on the check of host names. JavaScript owns the ports, so a server can't see that they are loopback.
-var localHosts = []string{"localhost"}
-
 func (h *Host) startNode(urls []string) error {
 	node, err := server.Open(server.Config{Compaction: server.Compaction{KeepAll: true}})
 	if err != nil {
 		return err
 	}
 	s, err := api.New(backend.Of(node), api.Config{
-		Name: "default", ClientURLs: urls, Quota: machine.DefaultQuota, Unlimited: true, Hosts: localHosts,
+		Name: "default", ClientURLs: urls, Quota: machine.DefaultQuota, Unlimited: true,
 	})
 	if err != nil {
 		return err
