@@ -115,7 +115,8 @@ export class Store<T extends Data = string> {
     const { keysOnly, signal } = options;
     const reader = newReaderId();
 
-    // The node takes a plain read with a limit for a page of some loop, and would hold its revision beyond our release.
+    // The read is wrapped in a transaction. For a plain read with a limit, the node would add a hold of its own, which
+    // the end of this loop could not release.
     const read = async (until: Uint8Array, page: ListOptions) => {
       const call = encode.rangeInTxn([start, until], page);
       const reply = await this.#send(call, { signal }, ["signal"], (bytes) => bytes);

@@ -406,15 +406,15 @@ test("an aborted write has an unknown outcome only once it is sent", async () =>
 });
 
 test("history is limited by its size, unless it is to be kept", async () => {
-  for (const history of [undefined, 10, Infinity]) {
+  for (const history of [undefined, 30, Infinity]) {
     const db = await open({ history });
     for (let i = 0; i < 100; i++) await db.put("k", "v");
     expect((await db.status()).compactedRevision).toBe(0);
 
-    for (let i = 0; i < 40; i++) await db.put("k", new Uint8Array(500_000));
+    for (let i = 0; i < 110; i++) await db.put("k", new Uint8Array(500_000));
     const { revision, compactedRevision } = await db.status();
     expect(compactedRevision > 0, `history: ${history}`).toBe(history !== Infinity);
-    expect(revision - compactedRevision).toBeGreaterThanOrEqual(history === 10 ? 10 : 1);
+    expect(revision - compactedRevision).toBeGreaterThanOrEqual(history === 30 ? 30 : 1);
   }
 });
 

@@ -29,7 +29,11 @@ async function serve(...flags: string[]): Promise<string> {
 
 /** Sends each kind of request to the page's own origin, and returns whether each was served. */
 async function attack(): Promise<Record<string, boolean>> {
-  const isServed = async (path: string, init?: RequestInit) => (await fetch(path, init)).ok;
+  const isServed = async (path: string, init?: RequestInit) => {
+    const { ok, status } = await fetch(path, init);
+    if (!ok && status !== 421) throw new Error(`${path} failed with ${status}, and not for its host name`);
+    return ok;
+  };
   const put = { method: "POST", body: '{"key": "YQ=="}' };
   const socket = new WebSocket(`ws://${location.host}/v3/watch`);
   const isOpened = new Promise<boolean>((resolve) => {
