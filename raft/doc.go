@@ -47,10 +47,10 @@
 // flight, so use ordered connections, such as TCP. Use two for each peer: one for [AppendEntries], [InstallSnapshot]
 // and [ForwardProposal], and one for all other messages, so that those never wait behind data.
 //
-// A heartbeat belongs on the first connection, but must not wait there either. If data is queued ahead of a message
-// with [Send.IsHeartbeat], skip that message, and send [PingFor] it on the second connection. If the heartbeat's own
-// entries may take long, or if you can't tell how much is queued, send both. Let at most one ping wait. If
-// messages never queue, as in one process, you need no pings.
+// A heartbeat belongs on the first connection, but must not be late. So if a message with [Send.IsHeartbeat] has to
+// wait behind data, or its own entries may take long, also send [PingFor] it on the second connection. Skip a heartbeat
+// or a ping while an earlier one of at least its size is still queued. If messages never queue, as in one process, you
+// need no pings.
 //
 // # Time and randomness
 //

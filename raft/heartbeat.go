@@ -3,7 +3,7 @@ package raft
 // The paper's heartbeat, an empty AppendEntries, has two jobs. It reveals lost entries, so it must travel behind them.
 // And it keeps the follower from starting an election, so it must not wait behind much data. On a busy link, no message
 // can do both, and the second job is the urgent one. Only the transport knows whether a link is busy. So the leader
-// marks its heartbeats with Send.IsHeartbeat, and the transport replaces those that would wait by a Ping.
+// marks its heartbeats with Send.IsHeartbeat, and the transport adds a Ping to those that have to wait.
 
 // heartbeat sends a message to every follower (§5.2).
 func (n *Node) heartbeat() {
@@ -67,6 +67,6 @@ func (n *Node) handlePing(from ID, m *Ping) {
 // handlePingReply records that a follower still accepts this leader, which may confirm reads.
 func (n *Node) handlePingReply(from ID, m *PingReply) {
 	if p := n.acceptReply(from, m.Term, 0, m.ReplyHeader); p != nil {
-		n.afterReply(p)
+		n.afterContact()
 	}
 }

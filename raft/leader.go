@@ -154,6 +154,12 @@ func (n *Node) afterReply(p *progress) {
 	}
 
 	// Reads come last. Otherwise their heartbeats would carry the next entries, and the transport may skip heartbeats.
+	n.afterContact()
+}
+
+// afterContact is afterReply for a reply that says nothing new about the follower's log. Such a reply may confirm
+// reads, but must not cause a probe: it can arrive while the previous probe is still queued on a thin link.
+func (n *Node) afterContact() {
 	if len(n.reads.queue) > 0 {
 		n.serveReads()
 	}

@@ -124,7 +124,7 @@ type Send struct {
 	After   uint64
 	Message Message
 	// IsHeartbeat is set if Message must arrive soon, or else the receiver starts an election. If other data is ahead
-	// of Message, send [PingFor](Message) instead; see the section on the transport in the package's documentation.
+	// of Message, also send [PingFor](Message); see the section on the transport in the package's documentation.
 	IsHeartbeat bool
 }
 

@@ -101,6 +101,8 @@ func (n *Node) handleAppendEntriesReply(from ID, m *AppendEntriesReply) {
 		p.becomeReplicating(m.Match, n.log.first())
 	case p.isStaleRejection(m):
 		n.ignore(Stale)
+		n.afterContact()
+		return
 	default:
 		n.backtrack(p, m)
 	}

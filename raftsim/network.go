@@ -32,8 +32,8 @@ func (w *World) sendMessage(from, to raft.ID, m raft.Message) {
 	}
 }
 
-// sendHeartbeat sends the heartbeat m, and a ping if m would be late; see "The transport" in package raft. Heartbeats
-// therefore never pile up, and a link with unlimited bandwidth and no packet loss carries no pings.
+// sendHeartbeat sends the heartbeat m, and a ping if m would be late; see "The transport" in package raft. A link with
+// unlimited bandwidth and no packet loss therefore carries no pings.
 func (w *World) sendHeartbeat(from, to raft.ID, m raft.Message) {
 	if int(to) > len(w.hosts) {
 		return // the member does not exist
@@ -41,11 +41,16 @@ func (w *World) sendHeartbeat(from, to raft.ID, m raft.Message) {
 
 	departure := w.departure(w.host(from))
 	isHeldUp := w.network.IsDataHeldUp(departure, from, to)
-	if !isHeldUp { // otherwise, a later heartbeat reveals any loss
+
+	// Heartbeats must not pile up. But an empty one can't stand in for one that repeats a probe, or frequent reads
+	// could keep that probe from ever being sent.
+	size := raft.WireSize(m)
+	if size > w.network.QueuedHeartbeatBytes(departure, from, to) {
 		w.sendMessage(from, to, m)
+		w.network.MarkHeartbeat(from, to, size)
 	}
 
-	carriesData := raft.WireSize(m) > raft.WireSize(&raft.Ping{})
+	carriesData := size > raft.WireSize(&raft.Ping{})
 	isSlow := carriesData && w.network.Settings(from, to).Bandwidth > 0
 	// A queue of pings would keep the followers from electing a new leader long after this one has stepped down.
 	if (isHeldUp || isSlow) && !w.network.IsPingWaiting(departure, from, to) {

@@ -14,10 +14,10 @@ var savedScenarios = []struct {
 	// unmet is the number of expectations that are false.
 	unmet int
 }{
-	{"testdata/version-1/main.scenario", 0x8d10068628fb64f3, 0},
+	{"testdata/version-1/main.scenario", 0x70ed614985767a7f, 0},
 	{"testdata/version-1/alternatives.scenario", 0x4149ac654b7b5486, 18},
 	{"testdata/version-1/variants.scenario", 0xd465cc261bc4771f, 0},
-	{"testdata/version-1/transport.scenario", 0x4f6d82aaa608f20c, 0},
+	{"testdata/version-1/transport.scenario", 0xce1283fd09ba53ed, 0},
 }
 
 // Saved scenarios still parse, and mean the same runs. Together they use every keyword.

@@ -21,6 +21,9 @@ type stream struct {
 	retransmitsUntil unit.Time
 	// pingWaitsUntil is when the transmission of the latest ping begins.
 	pingWaitsUntil unit.Time
+	// The latest heartbeat has heartbeatBytes, and is transmitted by heartbeatQueuedUntil.
+	heartbeatBytes       int
+	heartbeatQueuedUntil unit.Time
 }
 
 // IsData reports whether m travels on the data stream. That includes empty appends and chunks, which must stay behind
@@ -143,6 +146,21 @@ func retransmissionDelay(seed uint64, settings *action.Link, size int, idle unit
 func (n *Network) IsDataHeldUp(now unit.Time, from, to raft.ID) bool {
 	s := &n.link(from, to).data
 	return max(s.busyUntil, s.retransmitsUntil) > now
+}
+
+// QueuedHeartbeatBytes returns the size of the latest heartbeat on the link from→to, or 0 once it is transmitted.
+func (n *Network) QueuedHeartbeatBytes(now unit.Time, from, to raft.ID) int {
+	if s := &n.link(from, to).data; s.heartbeatQueuedUntil > now {
+		return s.heartbeatBytes
+	}
+	return 0
+}
+
+// MarkHeartbeat records that the latest message on the data stream from→to is a heartbeat of that size.
+func (n *Network) MarkHeartbeat(from, to raft.ID, bytes int) {
+	s := &n.link(from, to).data
+	s.heartbeatBytes = bytes
+	s.heartbeatQueuedUntil = max(s.busyUntil, s.retransmitsUntil)
 }
 
 // IsPingWaiting reports whether the link from→to has a ping that it has not begun to transmit.
