@@ -77,8 +77,9 @@ func (n *Node) explainLimit(err error) error {
 	case errors.Is(err, kv.ErrTTLTooLarge):
 		return fmt.Errorf("%w: the maximum is %d seconds", err, int64(kv.MaxTTL))
 	case errors.Is(err, kv.ErrNoSpace) && limits.Quota >= 0:
-		return fmt.Errorf("%w: the store has %d bytes, and Config.Limits.Quota is %d; if that leaves room, "+
-			"the disk is too small or the alarm NOSPACE is still raised", err, n.Status().Size, limits.Quota)
+		return fmt.Errorf("%w: the store has %d bytes, and Config.Limits.Quota is %d; delete keys or raise "+
+			"the quota, or, if this write fits beside them, free disk space or disarm the alarm NOSPACE",
+			err, n.Status().Size, limits.Quota)
 	}
 	return err
 }
