@@ -148,18 +148,18 @@ func (n *Node) afterReply(p *progress) {
 	// stepped down, or the follower was removed.
 	if p = n.progressOf(id); p != nil {
 		n.replicate(p)
-		if p.id == n.lead.transfer.to {
-			n.tryTransfer(p)
-		}
+	}
+	n.afterContact(id)
+}
+
+// afterContact is afterReply for a reply that says nothing new about the log of follower id. Such a reply must not
+// cause a probe, because it can arrive while the previous probe is still queued on a thin link.
+func (n *Node) afterContact(id ID) {
+	if p := n.progressOf(id); p != nil && id == n.lead.transfer.to {
+		n.tryTransfer(p)
 	}
 
 	// Reads come last. Otherwise their heartbeats would carry the next entries, and the transport may skip heartbeats.
-	n.afterContact()
-}
-
-// afterContact is afterReply for a reply that says nothing new about the follower's log. Such a reply may confirm
-// reads, but must not cause a probe: it can arrive while the previous probe is still queued on a thin link.
-func (n *Node) afterContact() {
 	if len(n.reads.queue) > 0 {
 		n.serveReads()
 	}

@@ -101,7 +101,7 @@ func (n *Node) handleAppendEntriesReply(from ID, m *AppendEntriesReply) {
 		p.becomeReplicating(m.Match, n.log.first())
 	case p.isStaleRejection(m):
 		n.ignore(Stale)
-		n.afterContact()
+		n.afterContact(from)
 		return
 	default:
 		n.backtrack(p, m)

@@ -87,6 +87,7 @@ func (n *Network) EndFaults(now unit.Time) {
 		for _, s := range []*stream{&l.data, &l.control} {
 			s.lastOrderedArrival = min(s.lastOrderedArrival, max(now, s.busyUntil)+reliable.Latency.Max)
 			s.retransmitsUntil = 0
+			s.heartbeatQueuedUntil = min(s.heartbeatQueuedUntil, s.busyUntil)
 		}
 	})
 }
