@@ -152,7 +152,7 @@ type service struct {
 func newService(stopping context.Context, b backend.Backend, c Config, budgets *budgets) *service {
 	cluster, _ := b.(ClusterBackend)
 	if c.Authenticator == nil {
-		c.Authenticator, _ = authn.New(authn.Config{}) // the defaults are valid
+		c.Authenticator = authn.Default()
 	}
 	return &service{
 		config: c, backend: b, cluster: cluster, stopping: stopping, budgets: budgets, log: throttle.New(c.Log),

@@ -14,6 +14,7 @@ import (
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/server"
+	"github.com/castaway-kv/castaway/server/authconfig"
 	"github.com/castaway-kv/castaway/server/authn"
 	"github.com/castaway-kv/castaway/server/internal/coordination"
 )
@@ -31,7 +32,7 @@ func (f *fixture) enableAuth() context.Context {
 
 // With all slots taken, a call that waited for one would get no response.
 func TestDeniedCallsTakeNoSlot(t *testing.T) {
-	withServer(t, Config{Authenticator: must(authn.New(authn.Config{}))}, func(f *fixture) {
+	withServer(t, Config{Authenticator: authn.Default()}, func(f *fixture) {
 		root := f.enableAuth()
 		f.server.budgets.clones = budget(cloneBytes, cloneBytes, 0)
 		must(f.node.Do(server.WithFullAccess(f.ctx), put("k", string(make([]byte, 1<<20)))))
@@ -60,7 +61,7 @@ func TestWaiterLeavesIfItsUserMay(t *testing.T) {
 		{"simple", kv.AuthRequest{Action: kv.UserDelete, User: "admin"}, stays},
 		{jwt, kv.AuthRequest{Action: kv.UserRevokeRole, User: "admin", Role: "root"}, stays},
 	} {
-		withServer(t, Config{Authenticator: must(authn.New(authn.Config{Token: c.token}))}, func(f *fixture) {
+		withServer(t, Config{Authenticator: must(authconfig.New(authconfig.Config{Token: c.token}))}, func(f *fixture) {
 			f.apply(put("m/holder", ""), kv.LeaseGrantRequest{ID: 1, TTL: 3600})
 			ctx, cancel := context.WithTimeout(f.enableAuth(), 2*authn.DefaultTTL) // the token expires first
 			defer cancel()

@@ -6,15 +6,12 @@
 package authn
 
 import (
-	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"strings"
 	"time"
 
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
-	"golang.org/x/crypto/bcrypt"
 	"google.golang.org/grpc/credentials"
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/peer"
@@ -53,44 +50,10 @@ type Authenticator struct {
 	CommonName bool
 }
 
-// Config holds etcd's settings for authentication. The zero value selects its defaults.
-type Config struct {
-	// Token is the kind of token (--auth-token): "simple", or "jwt" with options, such as
-	// "jwt,sign-method=RS256,priv-key=FILE,pub-key=FILE,ttl=10m".
-	Token string
-	// TTL is how long a simple token may stay unused (--auth-token-ttl).
-	TTL time.Duration
-	// BcryptCost is the cost of hashing a new password (--bcrypt-cost), from 4 to 31. The default is 10.
-	BcryptCost int
-}
-
-// Validate checks c, except for the options of JWTs, which name files. Errors name etcd's flag.
-func (c Config) Validate() error {
-	switch kind, _, _ := strings.Cut(c.Token, ","); {
-	case c.BcryptCost != 0 && (c.BcryptCost < bcrypt.MinCost || c.BcryptCost > bcrypt.MaxCost):
-		return fmt.Errorf("--bcrypt-cost: expected a number from %d to %d, found %d",
-			bcrypt.MinCost, bcrypt.MaxCost, c.BcryptCost)
-	case c.TTL < 0:
-		return errors.New("--auth-token-ttl must not be negative")
-	case c.Token != "" && c.Token != "simple" && kind != "jwt":
-		return errors.New("--auth-token: expected simple, or jwt with options")
-	}
-	return nil
-}
-
-// New returns an authenticator with the given settings. It reads the key files of JWTs. Errors name etcd's flag.
-func New(c Config) (_ *Authenticator, err error) {
-	if err := c.Validate(); err != nil {
-		return nil, err
-	}
-
-	a := &Authenticator{Passwords: Bcrypt(cmp.Or(c.BcryptCost, DefaultBcryptCost))}
-	if kind, options, _ := strings.Cut(c.Token, ","); kind != "jwt" {
-		a.Tokens = NewSimpleTokens(cmp.Or(c.TTL, DefaultTTL))
-	} else if a.Tokens, err = newSignedTokens(options); err != nil {
-		return nil, fmt.Errorf("--auth-token: %w", err)
-	}
-	return a, nil
+// Default returns an authenticator with etcd's defaults: simple tokens and bcrypt. Package authconfig has the other
+// settings.
+func Default() *Authenticator {
+	return &Authenticator{Tokens: NewSimpleTokens(DefaultTTL), Passwords: Bcrypt(DefaultBcryptCost)}
 }
 
 // ErrNoPassword is returned for a login of a user who has no password. The text is etcd's.

@@ -12,7 +12,7 @@ import (
 	"github.com/castaway-kv/castaway/kv/machine"
 	"github.com/castaway-kv/castaway/server"
 	"github.com/castaway-kv/castaway/server/api"
-	"github.com/castaway-kv/castaway/server/authn"
+	"github.com/castaway-kv/castaway/server/authconfig"
 	"github.com/castaway-kv/castaway/server/frontend"
 )
 
@@ -137,7 +137,7 @@ func (c *Config) Validate() error {
 	if len(clients) == 0 { // the HTTP URLs serve all data too, so they are the ones to protect
 		clients, web = web, nil
 	}
-	return cmp.Or(authn.Config(c.Auth).Validate(), c.TLS.validate(clients, append(web, metrics...)))
+	return cmp.Or(authconfig.Config(c.Auth).Validate(), c.TLS.validate(clients, append(web, metrics...)))
 }
 
 // requestTimeout returns how long a request may wait for the node, by etcd's formula.

@@ -17,7 +17,7 @@ import (
 
 	"github.com/castaway-kv/castaway/server"
 	"github.com/castaway-kv/castaway/server/api"
-	"github.com/castaway-kv/castaway/server/authn"
+	"github.com/castaway-kv/castaway/server/authconfig"
 	"github.com/castaway-kv/castaway/server/backend"
 	"github.com/castaway-kv/castaway/server/frontend"
 	"github.com/castaway-kv/castaway/server/internal/apiv2"
@@ -97,7 +97,7 @@ func (s *Server) start() (err error) {
 	if err != nil {
 		return err
 	}
-	authenticator, err := authn.New(authn.Config(c.Auth))
+	authenticator, err := authconfig.New(authconfig.Config(c.Auth))
 	if err != nil {
 		return err
 	}

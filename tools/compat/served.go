@@ -10,7 +10,7 @@ import (
 
 	"github.com/castaway-kv/castaway/server"
 	"github.com/castaway-kv/castaway/server/api"
-	"github.com/castaway-kv/castaway/server/authn"
+	"github.com/castaway-kv/castaway/server/authconfig"
 	"github.com/castaway-kv/castaway/server/backend"
 )
 
@@ -25,7 +25,7 @@ type Served struct {
 
 // NewServed starts an in-memory server with the same settings as StartEtcd.
 func NewServed(p Program) (*Served, error) {
-	authenticator, err := authn.New(authn.Config{Token: p.authToken(), TTL: tokenTTL, BcryptCost: bcryptCost})
+	authenticator, err := authconfig.New(authconfig.Config{Token: p.authToken(), TTL: tokenTTL, BcryptCost: bcryptCost})
 	if err != nil {
 		return nil, err
 	}

@@ -1,4 +1,4 @@
-package authn
+package authconfig
 
 import (
 	"crypto"
@@ -12,6 +12,7 @@ import (
 	"github.com/golang-jwt/jwt/v5"
 
 	"github.com/castaway-kv/castaway/kv/auth"
+	"github.com/castaway-kv/castaway/server/authn"
 )
 
 // signedTokens implements etcd's JSON Web Tokens. They need no memory, and survive a restart.
@@ -32,7 +33,7 @@ type claims struct {
 // errVerifyOnly is returned for a login if there is no private key. The text is etcd's.
 var errVerifyOnly = errors.New("auth: token signing attempted with verify-only key")
 
-// Issue implements Tokens.
+// Issue implements authn.Tokens.
 func (t *signedTokens) Issue(user string, revision uint64) (string, error) {
 	if t.signingKey == nil {
 		return "", errVerifyOnly
@@ -43,7 +44,7 @@ func (t *signedTokens) Issue(user string, revision uint64) (string, error) {
 	return jwt.NewWithClaims(t.method, c).SignedString(t.signingKey)
 }
 
-// Verify implements Tokens.
+// Verify implements authn.Tokens.
 func (t *signedTokens) Verify(token string) auth.Caller {
 	var c claims
 	key := func(*jwt.Token) (any, error) { return t.verifyingKey, nil }
@@ -55,7 +56,7 @@ func (t *signedTokens) Verify(token string) auth.Caller {
 }
 
 // newSignedTokens parses the comma-separated options after "jwt" in etcd's --auth-token, and reads the keys.
-func newSignedTokens(list string) (_ Tokens, err error) {
+func newSignedTokens(list string) (_ authn.Tokens, err error) {
 	options := map[string]string{}
 	known := []string{"sign-method", "priv-key", "pub-key", "ttl"}
 	for option := range strings.SplitSeq(list, ",") {
@@ -67,7 +68,7 @@ func newSignedTokens(list string) (_ Tokens, err error) {
 		options[name] = value
 	}
 
-	t := &signedTokens{method: jwt.GetSigningMethod(options["sign-method"]), ttl: DefaultTTL}
+	t := &signedTokens{method: jwt.GetSigningMethod(options["sign-method"]), ttl: authn.DefaultTTL}
 	if ttl := options["ttl"]; ttl != "" {
 		if t.ttl, err = time.ParseDuration(ttl); err != nil || t.ttl <= 0 {
 			return nil, fmt.Errorf("ttl: expected a positive duration such as 10m, found %q", ttl)

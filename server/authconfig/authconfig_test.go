@@ -1,4 +1,4 @@
-package authn_test
+package authconfig_test
 
 import (
 	"crypto/ed25519"
@@ -16,6 +16,7 @@ import (
 
 	"github.com/castaway-kv/castaway/internal/certtest"
 	"github.com/castaway-kv/castaway/kv/auth"
+	"github.com/castaway-kv/castaway/server/authconfig"
 	"github.com/castaway-kv/castaway/server/authn"
 )
 
@@ -26,7 +27,9 @@ func must[T any](x T, err error) T {
 	return x
 }
 
-func tokens(options string) authn.Tokens { return must(authn.New(authn.Config{Token: options})).Tokens }
+func tokens(options string) authn.Tokens {
+	return must(authconfig.New(authconfig.Config{Token: options})).Tokens
+}
 
 // writeKeys writes a pair of keys to files, and returns the options that name them.
 func writeKeys(t *testing.T, private, public any) (privateOption, publicOption string) {
@@ -113,7 +116,7 @@ func TestForgedTokens(t *testing.T) {
 
 // Checking this hash would take days.
 func TestCostlyHashIsNotChecked(t *testing.T) {
-	passwords := must(authn.New(authn.Config{BcryptCost: 4})).Passwords
+	passwords := must(authconfig.New(authconfig.Config{BcryptCost: 4})).Passwords
 	if hash := must(passwords.Hash("", "secret")); passwords.Matches(strings.Replace(hash, "$04$", "$31$", 1), "", "secret") {
 		t.Error("the password matches")
 	}
@@ -122,7 +125,7 @@ func TestCostlyHashIsNotChecked(t *testing.T) {
 func TestInvalidSettings(t *testing.T) {
 	private, _ := ecdsaKeys(t)
 	_, otherPublic := ecdsaKeys(t)
-	for want, c := range map[string]authn.Config{
+	for want, c := range map[string]authconfig.Config{
 		"--bcrypt-cost: expected a number from 4 to 31": {BcryptCost: 3},
 		"must not be negative":                          {TTL: -1},
 		"--auth-token: expected simple":                 {Token: "opaque"},
@@ -135,7 +138,7 @@ func TestInvalidSettings(t *testing.T) {
 		"does not suit":                                 {Token: "jwt,sign-method=ES512" + private},
 		"does not belong":                               {Token: "jwt,sign-method=ES256" + private + otherPublic},
 	} {
-		if _, err := authn.New(c); !strings.Contains(fmt.Sprint(err), want) {
+		if _, err := authconfig.New(c); !strings.Contains(fmt.Sprint(err), want) {
 			t.Errorf("%+v: got %v, want %q", c, err, want)
 		}
 	}
