@@ -30,6 +30,8 @@ type ListenConfig struct {
 	CommonName bool
 	// Origins and Hosts allow web pages and host names, like --cors and --host-whitelist. See [api.Config].
 	Origins, Hosts []string
+	// NewMetrics returns the metrics of a member, whose quota is in bytes. If it is nil, there are none.
+	NewMetrics func(m *Member, quota int64) api.Metrics
 	// NextClientName names the client of a new connection. The default gives c1, c2 and so on. Once more than
 	// 1,000 connections have been closed, new ones get their names instead.
 	NextClientName func() string
@@ -102,12 +104,17 @@ func (p *Ports) add(m *Member) {
 func (m *Member) NewServer(config ListenConfig) *api.Server {
 	authenticator := m.Authenticator()
 	authenticator.CommonName = config.CommonName
-	server, err := api.New(m, api.Config{
+	apiConfig := api.Config{
 		Name: raft.Name(m.id), Quota: cmp.Or(m.cluster.config.Quota, machine.DefaultQuota),
 		Unlimited: true, CrashOnPanic: true, Authenticator: authenticator, Origins: config.Origins, Hosts: config.Hosts,
 		// This only allows the host name. The member list comes from the cluster.
 		ClientURLs: []string{"http://" + cmp.Or(config.AdvertiseHost, config.Host)},
-	})
+	}
+	if config.NewMetrics != nil {
+		apiConfig.Metrics = config.NewMetrics(m, apiConfig.Quota)
+	}
+
+	server, err := api.New(m, apiConfig)
 	if err != nil {
 		panic(err) // no part of the configuration can be invalid
 	}

@@ -11,6 +11,8 @@ import (
 	"testing"
 
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/server/api"
+	"github.com/castaway-kv/castaway/server/metrics"
 )
 
 func TestPorts(t *testing.T) {
@@ -19,7 +21,10 @@ func TestPorts(t *testing.T) {
 	client := certified.Client()
 	client.Transport.(*http.Transport).DisableKeepAlives = true
 	c := startCluster(t)
-	ports, err := c.Listen(ListenConfig{TLS: certified.TLS})
+	ports, err := c.Listen(ListenConfig{
+		TLS:        certified.TLS,
+		NewMetrics: func(m *Member, quota int64) api.Metrics { return metrics.New(m, quota) },
+	})
 	must(t, err)
 	defer func() { must(t, ports.Close()) }()
 	defer c.Close()

@@ -11,7 +11,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/prometheus/client_golang/prometheus"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
@@ -37,7 +36,7 @@ type Config struct {
 	ClientURLs []string
 	// PeerURLs only appear in the member list. The default is DefaultPeerURL.
 	PeerURLs []string
-	// Quota is the storage quota in bytes, as reported by Status and the metrics.
+	// Quota is the storage quota in bytes, as reported by Status.
 	Quota int64
 	// RequestBytes is the maximum size of a request. gRPC rejects messages that are much larger without reading them.
 	RequestBytes int
@@ -49,8 +48,8 @@ type Config struct {
 	// ScratchDir, if not nil, returns a directory with room for a file of the given size. A snapshot is built there if
 	// that fails in os.TempDir.
 	ScratchDir func(bytes int64) (string, error)
-	// Metrics are additional collectors to serve under /metrics.
-	Metrics []prometheus.Collector
+	// Metrics counts calls and serves /metrics. If it is nil, that path is not found.
+	Metrics Metrics
 	// Origins lists the origins of the web pages that may use the HTTP endpoints (--cors), such as
 	// http://localhost:5173. * means all. Unlike in etcd, empty means none.
 	Origins []string
@@ -105,6 +104,9 @@ func (c Config) withDefaults() Config {
 
 	if len(c.PeerURLs) == 0 {
 		c.PeerURLs = []string{DefaultPeerURL}
+	}
+	if c.Metrics == nil {
+		c.Metrics = noMetrics{}
 	}
 	c.Log = cmp.Or(c.Log, slog.New(slog.DiscardHandler))
 	return c

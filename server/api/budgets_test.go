@@ -14,7 +14,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/prometheus/client_golang/prometheus"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
@@ -152,10 +151,16 @@ func TestSlowSnapshotReader(t *testing.T) {
 	}
 }
 
+// largeMetrics serves more than 1 MiB.
+type largeMetrics struct{ noMetrics }
+
+func (largeMetrics) ServeHTTP(w http.ResponseWriter, _ *http.Request) {
+	must(w.Write(make([]byte, 1<<20+1)))
+}
+
 // Metrics that a client does not read count as an unread response.
 func TestUnreadMetrics(t *testing.T) {
-	large := prometheus.NewGauge(prometheus.GaugeOpts{Name: "large", Help: strings.Repeat("h", 1<<20)})
-	withServer(t, Config{Metrics: []prometheus.Collector{large}}, func(f *fixture) {
+	withServer(t, Config{Metrics: largeMetrics{}}, func(f *fixture) {
 		f.server.budgets.large = budget(1, 1, 0)
 		p := f.listen(nil)
 		stalled := p.send("GET /metrics HTTP/1.1\r\nHost: h\r\n\r\n")

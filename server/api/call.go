@@ -51,14 +51,14 @@ type transportStream interface {
 // of them are streams, because it reads the request of a unary method before it calls any handler.
 func (s *Server) describe(forGateway bool) func(*grpc.ServiceDesc, string, *method) {
 	return func(d *grpc.ServiceDesc, name string, m *method) {
-		counter := s.calls.forMethod(m)
+		countStarted, countHandled := s.countersFor(m)
 		d.Streams = append(d.Streams, grpc.StreamDesc{
 			StreamName: name, ServerStreams: m.stream != nil, ClientStreams: m.is(manyRequests),
 			Handler: func(_ any, stream grpc.ServerStream) error {
-				counter.started.Inc()
+				countStarted()
 				c := &call{ServerStream: stream, server: s, method: m}
 				err := c.serve(forGateway)
-				counter.countHandled(err)
+				countHandled(handledCode(err))
 				if err != nil {
 					s.service.logIfInvalidToken(c.conn, status.Convert(err).Message())
 				}
@@ -288,7 +288,7 @@ func (c *call) read() (data mem.BufferSlice, grant admission.Grant, err error) {
 func (c *call) decode(data mem.BufferSlice, message any) error {
 	whole := contiguous(data)
 	defer whole.Free()
-	c.server.calls.received.Add(float64(whole.Len()))
+	c.server.config.Metrics.CountReceived(whole.Len())
 
 	switch message.(type) {
 	case *pb.MemberAddRequest, *pb.MemberUpdateRequest:
@@ -357,7 +357,7 @@ func (c *call) send(r response, grant admission.Grant) error {
 		return status.Errorf(codes.Internal, "grpc: error while marshaling: %v", err)
 	}
 
-	c.server.calls.sent.Add(float64(r.size))
+	c.server.config.Metrics.CountSent(r.size)
 	err = c.ServerStream.SendMsg(data)
 	if out != nil && c.Context().Err() != nil {
 		// gRPC drops a message without freeing it if the call has just been canceled.

@@ -48,7 +48,7 @@ func TestDroppedResponse(t *testing.T) {
 	conn := must(queue.Accept()).(*admission.Conn)
 	for _, size := range []int{1, maxBufferBytes + 1, 2 * chunkBytes} {
 		ctx, cancel := context.WithCancel(t.Context())
-		c := &call{ServerStream: stubStream{send: cancel}, ctx: ctx, server: &Server{calls: newCallCounter()}}
+		c := &call{ServerStream: stubStream{send: cancel}, ctx: ctx, server: &Server{config: Config{Metrics: noMetrics{}}}}
 		b := budget(1, 1, 0)
 		grant := must(b.Acquire(ctx, conn, 1))
 		if err := c.send(newResponse(&pb.SnapshotResponse{Blob: make([]byte, size)}), grant); err != nil {

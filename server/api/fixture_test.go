@@ -15,6 +15,7 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/server"
 	"github.com/castaway-kv/castaway/server/backend"
+	"github.com/castaway-kv/castaway/server/metrics"
 )
 
 // fixture is a Server on an in-memory node, with a client for each service.
@@ -41,6 +42,9 @@ func withServer(t *testing.T, config Config, test func(*fixture), wrap ...func(b
 			backend = w(backend)
 		}
 
+		if config.Metrics == nil {
+			config.Metrics = metrics.New(backend, config.Quota)
+		}
 		s := must(New(backend, config))
 		ctx, cancel := context.WithTimeout(t.Context(), time.Hour)
 		defer func() {

@@ -15,7 +15,6 @@ import (
 	"time"
 
 	"github.com/gorilla/websocket"
-	"github.com/prometheus/client_golang/prometheus"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"google.golang.org/grpc/health/grpc_health_v1"
 
@@ -117,9 +116,7 @@ func TestHealth(t *testing.T) {
 }
 
 func TestMetrics(t *testing.T) {
-	syncs := NewSyncHistogram()
-	syncs.Observe(0.01)
-	withServer(t, Config{Quota: 12345, Metrics: []prometheus.Collector{syncs}}, func(f *fixture) {
+	withServer(t, Config{Quota: 12345}, func(f *fixture) {
 		must(f.Put(f.ctx, &pb.PutRequest{Key: []byte("k")}))
 		f.expect("invalid put fails", errorOf(f.Put(f.ctx, &pb.PutRequest{})) != nil, true)
 		f.watch(&pb.WatchCreateRequest{Key: []byte("k")})
@@ -136,7 +133,6 @@ func TestMetrics(t *testing.T) {
 			"etcd_debugging_mvcc_compact_revision 0",
 			"etcd_server_quota_backend_bytes 12345",
 			"etcd_server_proposals_pending 0",
-			"etcd_disk_wal_fsync_duration_seconds_count 1",
 		} {
 			f.expect(line, slices.Contains(lines, line), true)
 		}

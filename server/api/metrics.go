@@ -2,57 +2,57 @@ package api
 
 import (
 	"net/http"
+	"path"
+	"strings"
 
-	"github.com/prometheus/client_golang/prometheus"
-	"github.com/prometheus/client_golang/prometheus/collectors"
-	"github.com/prometheus/client_golang/prometheus/promhttp"
-
-	"github.com/castaway-kv/castaway/server/backend"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
 )
 
-// newMetricsHandler serves the metrics that dashboards and alerts made for etcd use, under etcd's names.
-func newMetricsHandler(b backend.Backend, quota int64, others ...prometheus.Collector) http.Handler {
-	registry := prometheus.NewRegistry()
-	registry.MustRegister(statusCollector{b, quota},
-		collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
-	registry.MustRegister(others...)
-	return promhttp.HandlerFor(registry, promhttp.HandlerOpts{})
+// Metrics counts the gRPC calls of a Server, and serves /metrics. Package metrics implements it.
+type Metrics interface {
+	http.Handler
+	// ForMethod returns the functions that count the start and the end of a method's calls. kind is "unary",
+	// "server_stream" or "bidi_stream".
+	ForMethod(kind, service, name string) (started func(), handled func(codes.Code))
+	// CountReceived and CountSent count the size of a message.
+	CountReceived(bytes int)
+	CountSent(bytes int)
 }
 
-// statusCollector is the prometheus.Collector of the metrics in a backend's status.
-type statusCollector struct {
-	backend backend.Backend
-	quota   int64
+// noMetrics is the default of Config.Metrics.
+type noMetrics struct{}
+
+func (noMetrics) ServeHTTP(w http.ResponseWriter, _ *http.Request) {
+	http.Error(w, "castaway: this server has no metrics; use castaway serve or castaway cluster", http.StatusNotFound)
 }
 
-// Describe announces no metrics, so that the backend is not used before the first request.
-func (statusCollector) Describe(chan<- *prometheus.Desc) {}
+func (noMetrics) ForMethod(_, _, _ string) (started func(), handled func(codes.Code)) {
+	return func() {}, func(codes.Code) {}
+}
 
-// Collect implements prometheus.Collector.
-func (c statusCollector) Collect(out chan<- prometheus.Metric) {
-	sender := func(kind prometheus.ValueType) func(name, help string, value int64) {
-		return func(name, help string, value int64) {
-			out <- prometheus.MustNewConstMetric(prometheus.NewDesc(name, help, nil, nil), kind, float64(value))
-		}
+func (noMetrics) CountReceived(int) {}
+func (noMetrics) CountSent(int)     {}
+
+// countersFor returns the functions that count the calls of m.
+func (s *Server) countersFor(m *method) (started func(), handled func(codes.Code)) {
+	kind := "unary"
+	switch {
+	case m.is(manyRequests):
+		kind = "bidi_stream"
+	case m.stream != nil:
+		kind = "server_stream"
 	}
-	gauge, counter := sender(prometheus.GaugeValue), sender(prometheus.CounterValue)
-	oneIf := map[bool]int64{true: 1}
 
-	s := c.backend.Status()
-	gauge("etcd_server_has_leader", "Whether this member knows a leader.", oneIf[s.Leader != 0])
-	gauge("etcd_server_is_leader", "Whether this member is the leader.", oneIf[s.Leader == c.backend.Identity().Member])
-	gauge("etcd_server_is_learner", "Whether this member is a learner.", oneIf[s.Learner])
-	counter("etcd_server_leader_changes_seen_total", "Number of leader changes since startup.", int64(s.LeaderChanges))
+	service, name := path.Split(m.name)
+	return s.config.Metrics.ForMethod(kind, strings.Trim(service, "/"), name)
+}
 
-	gauge("etcd_server_quota_backend_bytes", "Storage quota in bytes.", c.quota)
-	gauge("etcd_mvcc_db_total_size_in_bytes", "Size of the store in bytes.", s.Size)
-	gauge("etcd_mvcc_db_total_size_in_use_in_bytes", "Size of the store in bytes.", s.Size)
-	gauge("etcd_debugging_mvcc_current_revision", "Current revision of the store.", int64(s.Revision))
-	gauge("etcd_debugging_mvcc_compact_revision", "Revision of the last compaction.", int64(max(0, s.Compacted)))
-
-	gauge("etcd_server_proposals_committed_total", "Number of committed log entries.", int64(s.Index))
-	gauge("etcd_server_proposals_applied_total", "Number of applied log entries.", int64(s.Applied))
-	gauge("etcd_server_proposals_pending", "Number of proposals that are not applied yet.", int64(s.PendingProposals))
-	counter("etcd_server_proposals_failed_total", "Number of proposals that have timed out for lack of a quorum.",
-		int64(s.FailedProposals))
+// handledCode returns the status code that a client receives if a handler returns err.
+func handledCode(err error) codes.Code {
+	s, isStatus := status.FromError(err)
+	if !isStatus {
+		s = status.FromContextError(err) // gRPC maps context errors to status codes in the same way
+	}
+	return s.Code()
 }

@@ -42,7 +42,6 @@ const (
 type Server struct {
 	config  Config
 	budgets budgets
-	calls   *callCounter
 	service *service
 
 	// The gates admit the connections of Serve, of ServeStatus and of Dial.
@@ -70,7 +69,7 @@ type Server struct {
 // New returns a server for a backend. Call Shutdown or Stop to release its resources.
 func New(b backend.Backend, c Config) (*Server, error) {
 	c = c.withDefaults()
-	s := &Server{config: c, calls: newCallCounter(), pipes: bufconn.Listen(pipeBytes)}
+	s := &Server{config: c, pipes: bufconn.Listen(pipeBytes)}
 	if !c.Unlimited {
 		s.budgets = newBudgets()
 	}
@@ -91,8 +90,7 @@ func New(b backend.Backend, c Config) (*Server, error) {
 		return nil, err
 	}
 
-	status := s.newStatusHandler(b, newMetricsHandler(b, c.Quota,
-		append(c.Metrics, s.calls.started, s.calls.handled, s.calls.received, s.calls.sent)...))
+	status := s.newStatusHandler(b, c.Metrics)
 	handler, err := s.newHTTPHandler(status)
 	if err != nil {
 		return nil, errors.Join(err, s.gateway.Close())

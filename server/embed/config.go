@@ -7,8 +7,6 @@ import (
 	"log/slog"
 	"time"
 
-	"github.com/prometheus/client_golang/prometheus"
-
 	"github.com/castaway-kv/castaway/kv/machine"
 	"github.com/castaway-kv/castaway/server"
 	"github.com/castaway-kv/castaway/server/api"
@@ -159,8 +157,8 @@ func (c *Config) nodeConfig(onSync func(seconds float64)) server.Config {
 	return node
 }
 
-// apiConfig returns the settings of the gRPC and HTTP services, which serve the given metrics besides their own.
-func (c *Config) apiConfig(metrics ...prometheus.Collector) api.Config {
+// apiConfig returns the settings of the gRPC and HTTP services.
+func (c *Config) apiConfig() api.Config {
 	return api.Config{
 		Name:                 c.Name,
 		ClientURLs:           c.AdvertiseURLs,
@@ -169,7 +167,6 @@ func (c *Config) apiConfig(metrics ...prometheus.Collector) api.Config {
 		RequestBytes:         c.Limits.RequestBytes,
 		TxnOps:               c.Limits.TxnOps,
 		ProgressInterval:     c.ProgressInterval,
-		Metrics:              metrics,
 		Origins:              c.Origins,
 		Hosts:                c.Hosts,
 		NoGateway:            c.NoGateway,

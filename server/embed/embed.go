@@ -22,6 +22,7 @@ import (
 	"github.com/castaway-kv/castaway/server/frontend"
 	"github.com/castaway-kv/castaway/server/internal/apiv2"
 	"github.com/castaway-kv/castaway/server/internal/files"
+	"github.com/castaway-kv/castaway/server/metrics"
 )
 
 // Server is a running node with etcd's API. Its methods can be called from several goroutines.
@@ -114,7 +115,7 @@ func (s *Server) start() (err error) {
 	}
 	c.TLS.warnAboutPlaintext(slices.Concat(s.clientListeners, s.httpListeners), c.Log)
 
-	syncs := api.NewSyncHistogram()
+	syncs := metrics.NewSyncHistogram()
 	if s.node, err = server.Open(c.nodeConfig(syncs.Observe)); err != nil {
 		return err
 	}
@@ -123,13 +124,15 @@ func (s *Server) start() (err error) {
 	}
 
 	s.completeURLs()
-	apiConfig := c.apiConfig(syncs)
+	member := backend.Of(s.node)
+	apiConfig := c.apiConfig()
+	apiConfig.Metrics = metrics.New(member, apiConfig.Quota, syncs)
 	apiConfig.Authenticator = authenticator
 	apiConfig.ScratchDir = frontend.Of(s.node).ScratchDir
 	if c.V2 {
 		apiConfig.V2 = s.startV2()
 	}
-	if s.api, err = api.New(backend.Of(s.node), apiConfig); err != nil {
+	if s.api, err = api.New(member, apiConfig); err != nil {
 		return err
 	}
 	if s.client, err = newClient(s.api); err != nil {

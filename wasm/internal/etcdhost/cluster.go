@@ -18,6 +18,8 @@ import (
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/server/api"
+	"github.com/castaway-kv/castaway/server/metrics"
 )
 
 func (h *Host) startCluster(config *ClusterConfig, urls []string) error {
@@ -70,7 +72,10 @@ func toKinds(names []string) (kinds []faults.Kind) {
 
 // serve serves gRPC and JSON for a member of a simulated cluster.
 func serve(m *simserver.Member, l net.Listener) {
-	_ = m.NewServer(simserver.ListenConfig{}).Serve(l, nil) // the engine ends before the cluster does
+	config := simserver.ListenConfig{
+		NewMetrics: func(m *simserver.Member, quota int64) api.Metrics { return metrics.New(m, quota) },
+	}
+	_ = m.NewServer(config).Serve(l, nil) // the engine ends before the cluster does
 }
 
 // control executes a command that has no result.

@@ -16,6 +16,7 @@ import (
 	"github.com/castaway-kv/castaway/server"
 	"github.com/castaway-kv/castaway/server/api"
 	"github.com/castaway-kv/castaway/server/backend"
+	"github.com/castaway-kv/castaway/server/metrics"
 )
 
 // Host runs the operations of one node or cluster. Its methods never block.
@@ -123,8 +124,11 @@ func (h *Host) startNode(urls []string) error {
 	if err != nil {
 		return err
 	}
-	s, err := api.New(backend.Of(node), api.Config{
+
+	member := backend.Of(node)
+	s, err := api.New(member, api.Config{
 		Name: "default", ClientURLs: urls, Quota: machine.DefaultQuota, Unlimited: true,
+		Metrics: metrics.New(member, machine.DefaultQuota),
 	})
 	if err != nil {
 		return err
