@@ -13,6 +13,7 @@ import (
 	"github.com/castaway-kv/castaway/kv/machine"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/server/api"
+	"github.com/castaway-kv/castaway/server/backend"
 )
 
 // ListenConfig says where and how a cluster serves clients in other processes.
@@ -30,14 +31,14 @@ type ListenConfig struct {
 	CommonName bool
 	// Origins and Hosts allow web pages and host names, like --cors and --host-whitelist. See [api.Config].
 	Origins, Hosts []string
-	// NewMetrics returns the metrics of a member, whose quota is in bytes. If it is nil, there are none.
-	NewMetrics func(m *Member, quota int64) api.Metrics
+	// AddExtras is extras.Add, which this package must not import, or nil to serve without those features.
+	AddExtras func(*api.Config, backend.Backend)
 	// NextClientName names the client of a new connection. The default gives c1, c2 and so on. Once more than
 	// 1,000 connections have been closed, new ones get their names instead.
 	NextClientName func() string
 }
 
-// Ports serves each member of a cluster on a TCP port: gRPC, JSON, health checks and metrics.
+// Ports serves each member of a cluster on a TCP port: gRPC, JSON and health checks.
 type Ports struct {
 	cluster *Cluster
 	config  ListenConfig
@@ -100,7 +101,7 @@ func (p *Ports) add(m *Member) {
 	}
 }
 
-// NewServer returns a server of gRPC, JSON, health checks and metrics for m. It does not listen.
+// NewServer returns a server of gRPC, JSON and health checks for m. It does not listen.
 func (m *Member) NewServer(config ListenConfig) *api.Server {
 	authenticator := m.Authenticator()
 	authenticator.CommonName = config.CommonName
@@ -110,8 +111,8 @@ func (m *Member) NewServer(config ListenConfig) *api.Server {
 		// This only allows the host name. The member list comes from the cluster.
 		ClientURLs: []string{"http://" + cmp.Or(config.AdvertiseHost, config.Host)},
 	}
-	if config.NewMetrics != nil {
-		apiConfig.Metrics = config.NewMetrics(m, apiConfig.Quota)
+	if config.AddExtras != nil {
+		config.AddExtras(&apiConfig, m)
 	}
 
 	server, err := api.New(m, apiConfig)

@@ -11,8 +11,7 @@ import (
 	"testing"
 
 	"github.com/castaway-kv/castaway/raftsim"
-	"github.com/castaway-kv/castaway/server/api"
-	"github.com/castaway-kv/castaway/server/metrics"
+	"github.com/castaway-kv/castaway/server/extras"
 )
 
 func TestPorts(t *testing.T) {
@@ -21,10 +20,7 @@ func TestPorts(t *testing.T) {
 	client := certified.Client()
 	client.Transport.(*http.Transport).DisableKeepAlives = true
 	c := startCluster(t)
-	ports, err := c.Listen(ListenConfig{
-		TLS:        certified.TLS,
-		NewMetrics: func(m *Member, quota int64) api.Metrics { return metrics.New(m, quota) },
-	})
+	ports, err := c.Listen(ListenConfig{TLS: certified.TLS, AddExtras: extras.Add})
 	must(t, err)
 	defer func() { must(t, ports.Close()) }()
 	defer c.Close()

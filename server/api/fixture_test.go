@@ -15,7 +15,7 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/server"
 	"github.com/castaway-kv/castaway/server/backend"
-	"github.com/castaway-kv/castaway/server/metrics"
+	"github.com/castaway-kv/castaway/server/internal/metrics"
 )
 
 // fixture is a Server on an in-memory node, with a client for each service.

@@ -19,10 +19,11 @@ import (
 	"github.com/castaway-kv/castaway/server/api"
 	"github.com/castaway-kv/castaway/server/authconfig"
 	"github.com/castaway-kv/castaway/server/backend"
+	"github.com/castaway-kv/castaway/server/extras"
 	"github.com/castaway-kv/castaway/server/frontend"
 	"github.com/castaway-kv/castaway/server/internal/apiv2"
 	"github.com/castaway-kv/castaway/server/internal/files"
-	"github.com/castaway-kv/castaway/server/metrics"
+	"github.com/castaway-kv/castaway/server/internal/metrics"
 )
 
 // Server is a running node with etcd's API. Its methods can be called from several goroutines.
@@ -126,7 +127,7 @@ func (s *Server) start() (err error) {
 	s.completeURLs()
 	member := backend.Of(s.node)
 	apiConfig := c.apiConfig()
-	apiConfig.Metrics = metrics.New(member, apiConfig.Quota, syncs)
+	extras.AddWithCollectors(&apiConfig, member, syncs)
 	apiConfig.Authenticator = authenticator
 	apiConfig.ScratchDir = frontend.Of(s.node).ScratchDir
 	if c.V2 {

@@ -18,8 +18,7 @@ import (
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
-	"github.com/castaway-kv/castaway/server/api"
-	"github.com/castaway-kv/castaway/server/metrics"
+	"github.com/castaway-kv/castaway/server/extras"
 )
 
 func (h *Host) startCluster(config *ClusterConfig, urls []string) error {
@@ -72,9 +71,7 @@ func toKinds(names []string) (kinds []faults.Kind) {
 
 // serve serves gRPC and JSON for a member of a simulated cluster.
 func serve(m *simserver.Member, l net.Listener) {
-	config := simserver.ListenConfig{
-		NewMetrics: func(m *simserver.Member, quota int64) api.Metrics { return metrics.New(m, quota) },
-	}
+	config := simserver.ListenConfig{AddExtras: extras.Add}
 	_ = m.NewServer(config).Serve(l, nil) // the engine ends before the cluster does
 }
 

@@ -16,7 +16,7 @@ import (
 	"github.com/castaway-kv/castaway/server"
 	"github.com/castaway-kv/castaway/server/api"
 	"github.com/castaway-kv/castaway/server/backend"
-	"github.com/castaway-kv/castaway/server/metrics"
+	"github.com/castaway-kv/castaway/server/extras"
 )
 
 // Host runs the operations of one node or cluster. Its methods never block.
@@ -126,10 +126,9 @@ func (h *Host) startNode(urls []string) error {
 	}
 
 	member := backend.Of(node)
-	s, err := api.New(member, api.Config{
-		Name: "default", ClientURLs: urls, Quota: machine.DefaultQuota, Unlimited: true,
-		Metrics: metrics.New(member, machine.DefaultQuota),
-	})
+	config := api.Config{Name: "default", ClientURLs: urls, Quota: machine.DefaultQuota, Unlimited: true}
+	extras.Add(&config, member)
+	s, err := api.New(member, config)
 	if err != nil {
 		return err
 	}

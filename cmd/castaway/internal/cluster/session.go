@@ -17,8 +17,7 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/server"
-	"github.com/castaway-kv/castaway/server/api"
-	"github.com/castaway-kv/castaway/server/metrics"
+	"github.com/castaway-kv/castaway/server/extras"
 )
 
 // trial selects the random faults of a run.
@@ -140,7 +139,7 @@ func (s *session) listen(ctx context.Context) (err error) {
 	s.ports, err = s.cluster.Listen(simserver.ListenConfig{
 		Host: s.addr, AdvertiseHost: s.advertiseAddr, FirstPort: s.port, TLS: s.tls.config,
 		CommonName: s.tls.ClientCertAuth, Origins: split(s.origins), Hosts: split(s.hosts),
-		NewMetrics: func(m *simserver.Member, quota int64) api.Metrics { return metrics.New(m, quota) },
+		AddExtras: extras.Add,
 	})
 	if err != nil {
 		return fmt.Errorf("%w; choose another --port or --addr", err)
