@@ -50,6 +50,8 @@ type Config struct {
 	ScratchDir func(bytes int64) (string, error)
 	// Metrics counts calls and serves /metrics. If it is nil, that path is not found.
 	Metrics Metrics
+	// ServeWebSocket upgrades a request, and presents the socket to stream as a POST. If it is nil, upgrades fail.
+	ServeWebSocket func(w http.ResponseWriter, r *http.Request, stream http.HandlerFunc)
 	// Origins lists the origins of the web pages that may use the HTTP endpoints (--cors), such as
 	// http://localhost:5173. * means all. Unlike in etcd, empty means none.
 	Origins []string

@@ -13,7 +13,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/gorilla/websocket"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/metadata"
@@ -103,9 +102,8 @@ func (x *exchange) serve(next http.Handler, r *http.Request) error {
 
 	isStream := (r.URL.Path == watchPath || r.URL.Path == keepAlivePath) && !x.server.config.NoGateway
 	switch {
-	case isStream && websocket.IsWebSocketUpgrade(r):
-		x.serveWebSocket(next, r)
-		return nil
+	case isStream && isWebSocketUpgrade(r):
+		return x.serveWebSocket(next, r)
 	case isStream && r.ContentLength < 0:
 		// The client may go on sending while it receives. Only closing the connection ends a read of HTTP/1.
 		x.setReadDeadline(time.Time{})

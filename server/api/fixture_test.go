@@ -16,6 +16,7 @@ import (
 	"github.com/castaway-kv/castaway/server"
 	"github.com/castaway-kv/castaway/server/backend"
 	"github.com/castaway-kv/castaway/server/internal/metrics"
+	"github.com/castaway-kv/castaway/server/internal/socket"
 )
 
 // fixture is a Server on an in-memory node, with a client for each service.
@@ -42,9 +43,12 @@ func withServer(t *testing.T, config Config, test func(*fixture), wrap ...func(b
 			backend = w(backend)
 		}
 
+		// Package extras imports this one, so it can't be used here.
 		if config.Metrics == nil {
 			config.Metrics = metrics.New(backend, config.Quota)
 		}
+		config.ServeWebSocket = socket.Serve
+
 		s := must(New(backend, config))
 		ctx, cancel := context.WithTimeout(t.Context(), time.Hour)
 		defer func() {

@@ -8,8 +8,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/gorilla/websocket"
-
 	"github.com/castaway-kv/castaway/server/internal/admission"
 )
 
@@ -25,7 +23,7 @@ func mayBeReboundPage(r *http.Request) bool {
 	// look like a WebSocket, nor reach a Unix socket.
 	isRead := r.Method == http.MethodGet || r.Method == http.MethodHead
 	isStatus := probePaths.MatchString(r.URL.Path) || r.URL.Path == "/metrics"
-	return isRead && !isStatus && !websocket.IsWebSocketUpgrade(r) && admission.FromContext(r.Context()).IsTCP()
+	return isRead && !isStatus && !isWebSocketUpgrade(r) && admission.FromContext(r.Context()).IsTCP()
 }
 
 func hasOrigin(r *http.Request) bool { return r.Header.Get("Origin") != "" }
