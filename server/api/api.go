@@ -16,6 +16,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/kv/machine"
 	"github.com/castaway-kv/castaway/server/authn"
 	"github.com/castaway-kv/castaway/server/backend"
 	"github.com/castaway-kv/castaway/server/frontend"
@@ -45,6 +46,10 @@ type Config struct {
 	TxnOps int
 	// ProgressInterval is the time between progress notifications to idle watchers that requested them.
 	ProgressInterval time.Duration
+	// SaveSnapshot is etcddb.Save. If it is nil, the method Snapshot fails with Unimplemented.
+	SaveSnapshot func(
+		ctx context.Context, state *machine.Machine, dir string, send func(part []byte, remaining int64) error,
+	) error
 	// ScratchDir, if not nil, returns a directory with room for a file of the given size. A snapshot is built there if
 	// that fails in os.TempDir.
 	ScratchDir func(bytes int64) (string, error)

@@ -11,8 +11,8 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/auth"
 	"github.com/castaway-kv/castaway/server/authn"
-	"github.com/castaway-kv/castaway/server/etcddb"
 	"github.com/castaway-kv/castaway/server/internal/admission"
+	"github.com/castaway-kv/castaway/server/internal/etcdformat"
 )
 
 // errNoPermission is returned for a grant without a permission.
@@ -142,7 +142,7 @@ func (s *service) UserList(ctx context.Context, _ *pb.AuthUserListRequest) (*pb.
 // RoleGet returns the permissions of a role.
 func (s *service) RoleGet(ctx context.Context, r *pb.AuthRoleGetRequest) (*pb.AuthRoleGetResponse, error) {
 	result, h, err := s.executeAuth(ctx, kv.AuthRequest{Action: kv.RoleGet, Role: r.Role})
-	return &pb.AuthRoleGetResponse{Header: h, Perm: etcddb.PermissionsToWire(result.Permissions)}, err
+	return &pb.AuthRoleGetResponse{Header: h, Perm: etcdformat.PermissionsToWire(result.Permissions)}, err
 }
 
 // RoleList returns the names of all roles.
@@ -157,6 +157,6 @@ func (s *service) RoleGrantPermission(ctx context.Context, r *pb.AuthRoleGrantPe
 		return nil, errNoPermission
 	}
 
-	p := etcddb.PermissionFromWire(r.Perm)
+	p := etcdformat.PermissionFromWire(r.Perm)
 	return s.changeAuth(ctx, kv.AuthRequest{Action: kv.RoleGrantPermission, Role: r.Name, Permission: p})
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/server"
 	"github.com/castaway-kv/castaway/server/backend"
+	"github.com/castaway-kv/castaway/server/etcddb"
 	"github.com/castaway-kv/castaway/server/internal/metrics"
 	"github.com/castaway-kv/castaway/server/internal/socket"
 )
@@ -48,6 +49,7 @@ func withServer(t *testing.T, config Config, test func(*fixture), wrap ...func(b
 			config.Metrics = metrics.New(backend, config.Quota)
 		}
 		config.ServeWebSocket = socket.Serve
+		config.SaveSnapshot = etcddb.Save
 
 		s := must(New(backend, config))
 		ctx, cancel := context.WithTimeout(t.Context(), time.Hour)

@@ -14,8 +14,8 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/machine"
 	"github.com/castaway-kv/castaway/server"
-	"github.com/castaway-kv/castaway/server/etcddb"
 	"github.com/castaway-kv/castaway/server/frontend"
+	"github.com/castaway-kv/castaway/server/internal/etcdformat"
 )
 
 func (s *service) Status(context.Context, *pb.StatusRequest) (*pb.StatusResponse, error) {
@@ -96,7 +96,7 @@ func (s *service) HashKV(ctx context.Context, r *pb.HashKVRequest) (*pb.HashKVRe
 
 	store := state.Store()
 	at := cmp.Or(kv.Revision(r.Revision), store.Revision())
-	hash, err := etcddb.Hash(store, at)
+	hash, err := etcdformat.Hash(store, at)
 	if err != nil {
 		return nil, err
 	}
@@ -129,6 +129,11 @@ func (s *service) Snapshot(_ *pb.SnapshotRequest, stream pb.Maintenance_Snapshot
 		return err
 	}
 
+	if s.config.SaveSnapshot == nil {
+		return status.Error(codes.Unimplemented,
+			"castaway: this server has no snapshots in etcd's format; use castaway serve or castaway cluster")
+	}
+
 	sent := 0
 	send := func(blob []byte, remaining int64) error {
 		sent += len(blob)
@@ -136,14 +141,14 @@ func (s *service) Snapshot(_ *pb.SnapshotRequest, stream pb.Maintenance_Snapshot
 	}
 
 	// The data directory is the second choice, because there the file competes with the log for space and bandwidth.
-	err = etcddb.Save(ctx, state, os.TempDir(), send)
-	needsScratch := errors.Is(err, etcddb.ErrTempFile) && ctx.Err() == nil
+	err = s.config.SaveSnapshot(ctx, state, os.TempDir(), send)
+	needsScratch := errors.Is(err, etcdformat.ErrTempFile) && ctx.Err() == nil
 	if needsScratch && s.config.ScratchDir != nil && s.scratch.TryLock() {
 		defer s.scratch.Unlock() // the free space is checked for one backup
 
 		// Half of each page of the file can be unused.
 		if dir, noRoom := s.config.ScratchDir(2 * state.Store().Size()); noRoom == nil {
-			err = etcddb.Save(ctx, state, dir, send)
+			err = s.config.SaveSnapshot(ctx, state, dir, send)
 		} else {
 			err = fmt.Errorf("%w; %w", err, noRoom)
 		}

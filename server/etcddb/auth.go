@@ -17,6 +17,7 @@ import (
 	"google.golang.org/protobuf/protoadapt"
 
 	"github.com/castaway-kv/castaway/kv/auth"
+	"github.com/castaway-kv/castaway/server/internal/etcdformat"
 )
 
 var (
@@ -49,7 +50,7 @@ func writeAuth(ctx context.Context, db *bbolt.DB, state auth.State) error {
 
 	roles := batch{db: db, bucket: roleBucket}
 	for _, r := range state.Roles() {
-		record := &authpb.Role{Name: []byte(r.Name), KeyPermission: PermissionsToWire(r.Permissions)}
+		record := &authpb.Role{Name: []byte(r.Name), KeyPermission: etcdformat.PermissionsToWire(r.Permissions)}
 		if err := roles.putNamed("role", r.Name, record); err != nil {
 			return err
 		}
@@ -120,7 +121,7 @@ func readNamed[T any](bucket *bbolt.Bucket, kind string, decode func([]byte) (T,
 
 func decodeUser(value []byte) (*auth.User, error) {
 	var u authpb.User
-	err := unmarshal(value, &u)
+	err := etcdformat.Unmarshal(value, &u)
 	return &auth.User{
 		Name: string(u.Name), Hash: string(u.Password), Roles: u.Roles,
 		NoPassword: u.Options != nil && u.Options.NoPassword,
@@ -129,13 +130,13 @@ func decodeUser(value []byte) (*auth.User, error) {
 
 func decodeRole(value []byte) (*auth.Role, error) {
 	var r authpb.Role
-	if err := unmarshal(value, &r); err != nil {
+	if err := etcdformat.Unmarshal(value, &r); err != nil {
 		return nil, err
 	}
 
 	role := &auth.Role{Name: string(r.Name)}
 	for _, p := range r.KeyPermission {
-		role.Permissions = append(role.Permissions, PermissionFromWire(p))
+		role.Permissions = append(role.Permissions, etcdformat.PermissionFromWire(p))
 	}
 	return role, nil
 }

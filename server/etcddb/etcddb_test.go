@@ -16,6 +16,7 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/auth"
 	"github.com/castaway-kv/castaway/kv/machine"
+	"github.com/castaway-kv/castaway/server/internal/etcdformat"
 )
 
 // The module compat tests this package against etcd itself.
@@ -239,12 +240,12 @@ func checkAccepted(t *testing.T, path string) bool {
 
 func FuzzRecord(f *testing.F) {
 	for c := range someState(f, 3).Store().Versions() {
-		key, value := encodeChange(&c)
+		key, value := etcdformat.EncodeChange(&c)
 		f.Add(key, value)
 	}
 	f.Fuzz(func(t *testing.T, key, value []byte) {
 		if len(key) > 0 && len(key) <= bbolt.MaxKeySize {
-			checkAccepted(t, edited(t, keyBucket, key, value))
+			checkAccepted(t, edited(t, etcdformat.KeyBucket, key, value))
 		}
 	})
 }
@@ -277,5 +278,5 @@ func BenchmarkMillionKeys(b *testing.B) {
 
 	run("save", func() error { return Save(b.Context(), m, "", func([]byte, int64) error { return nil }) })
 	run("load", func() error { _, err := Load(path, Options{}); return err })
-	run("hash", func() error { _, err := Hash(m.Store(), m.Store().Revision()); return err })
+	run("hash", func() error { _, err := etcdformat.Hash(m.Store(), m.Store().Revision()); return err })
 }

@@ -23,6 +23,7 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/machine"
 	"github.com/castaway-kv/castaway/kv/mvcc"
+	"github.com/castaway-kv/castaway/server/internal/etcdformat"
 )
 
 // Errors of Load. They don't name the file.
@@ -135,7 +136,7 @@ func verifyChecksum(path string) error {
 
 // checkSupported returns an error if the database is not etcd's, or has an unknown storage version.
 func checkSupported(tx *bbolt.Tx) error {
-	if tx.Bucket(keyBucket) == nil || tx.Bucket(metaBucket) == nil {
+	if tx.Bucket(etcdformat.KeyBucket) == nil || tx.Bucket(metaBucket) == nil {
 		return ErrNotSnapshot
 	}
 	if v := tx.Bucket(metaBucket).Get(versionKey); !slices.Contains(knownVersions, string(v)) {
@@ -151,14 +152,14 @@ func (o Options) readState(tx *bbolt.Tx) (*machine.Machine, error) {
 	compacted := kv.Revision(-1)
 	for _, key := range compactionKeys {
 		if value := tx.Bucket(metaBucket).Get(key); value != nil {
-			r, _, err := decodeRevision(value)
+			r, _, err := etcdformat.DecodeRevision(value)
 			if err != nil {
 				return nil, fmt.Errorf("%s: %w", key, err)
 			}
 			compacted = max(compacted, r)
 		}
 	}
-	store, err := mvcc.Rebuild(readHistory(tx.Bucket(keyBucket)), compacted)
+	store, err := mvcc.Rebuild(readHistory(tx.Bucket(etcdformat.KeyBucket)), compacted)
 	if err != nil {
 		return nil, err
 	}
@@ -190,7 +191,7 @@ func readHistory(bucket *bbolt.Bucket) iter.Seq2[mvcc.Change, error] {
 		c := bucket.Cursor()
 		for key, value := c.First(); key != nil; key, value = c.Next() {
 			// Skip empty records, which only mark a revision bump (etcdutl snapshot restore --bump-revision).
-			if len(value) > 0 && !yield(decodeChange(key, value)) {
+			if len(value) > 0 && !yield(etcdformat.DecodeChange(key, value)) {
 				return
 			}
 		}
@@ -206,7 +207,7 @@ func readLeases(bucket *bbolt.Bucket) (map[kv.LeaseID]kv.TTL, error) {
 
 	return leases, bucket.ForEach(func(key, value []byte) error {
 		var l leaseRecord
-		if err := unmarshal(value, &l); err != nil {
+		if err := etcdformat.Unmarshal(value, &l); err != nil {
 			return fmt.Errorf("the lease %.8x: %w", key, err)
 		}
 		leases[kv.LeaseID(l.ID)] = kv.TTL(l.Remaining_TTL)

@@ -14,6 +14,7 @@ import (
 	"go.etcd.io/bbolt"
 
 	"github.com/castaway-kv/castaway/kv/machine"
+	"github.com/castaway-kv/castaway/server/internal/etcdformat"
 )
 
 const (
@@ -24,8 +25,8 @@ const (
 )
 
 // Save streams a snapshot of state in parts, each with the number of database bytes that remain. The checksum is the
-// last part. Save builds the database in dir, and returns ErrTempFile, and the errors of ctx and send.
-// It also fails if the name of a user or a role is too long for etcd.
+// last part. Save builds the database in dir, and returns etcdformat.ErrTempFile, and the errors of ctx and
+// send. It also fails if the name of a user or a role is too long for etcd.
 func Save(
 	ctx context.Context, state *machine.Machine, dir string, send func(part []byte, remaining int64) error,
 ) error {
@@ -57,15 +58,16 @@ func Save(
 
 // tempFileError wraps a failure to build the snapshot's temporary file in dir.
 func tempFileError(dir string, err error) error {
-	return fmt.Errorf("%w in %s: %w; the server's TMPDIR chooses another directory", ErrTempFile, dir, err)
+	return fmt.Errorf("%w in %s: %w; the server's TMPDIR chooses another directory",
+		etcdformat.ErrTempFile, dir, err)
 }
 
 // writeBuckets writes the keys and leases of state to db, in the bucket layout of an etcd database.
 func writeBuckets(ctx context.Context, db *bbolt.DB, state *machine.Machine) error {
 	store := state.Store()
-	keys := batch{db: db, bucket: keyBucket}
+	keys := batch{db: db, bucket: etcdformat.KeyBucket}
 	for c := range store.Versions() {
-		keys.put(encodeChange(&c))
+		keys.put(etcdformat.EncodeChange(&c))
 		if keys.bytes < maxBatchBytes {
 			continue
 		}
@@ -77,13 +79,13 @@ func writeBuckets(ctx context.Context, db *bbolt.DB, state *machine.Machine) err
 	// etcdutl takes the store's revision from the last record, but a revision bump writes none. So add an empty
 	// tombstone, which does not change the hash.
 	if store.Revision() > 1 && len(store.LatestEvents()) == 0 {
-		keys.put(append(encodeRevision(store.Revision(), 0), tombstone), []byte{})
+		keys.put(append(etcdformat.EncodeRevision(store.Revision(), 0), etcdformat.Tombstone), []byte{})
 	}
 
 	leases := batch{db: db, bucket: leaseBucket}
 	for id, ttl := range state.Leases().All() {
 		record := &leaseRecord{ID: int64(id), Remaining_TTL: int64(ttl)}
-		leases.put(binary.BigEndian.AppendUint64(nil, uint64(id)), marshal(record))
+		leases.put(binary.BigEndian.AppendUint64(nil, uint64(id)), etcdformat.Marshal(record))
 	}
 
 	meta := batch{db: db, bucket: metaBucket}
@@ -91,7 +93,7 @@ func writeBuckets(ctx context.Context, db *bbolt.DB, state *machine.Machine) err
 	// A store that was never compacted reports -1.
 	if compacted := store.Compacted(); compacted >= 0 {
 		for _, key := range compactionKeys {
-			meta.put(key, encodeRevision(compacted, 0))
+			meta.put(key, etcdformat.EncodeRevision(compacted, 0))
 		}
 	}
 

@@ -7,15 +7,17 @@ import (
 
 	"github.com/castaway-kv/castaway/server/api"
 	"github.com/castaway-kv/castaway/server/backend"
+	"github.com/castaway-kv/castaway/server/etcddb"
 	"github.com/castaway-kv/castaway/server/internal/metrics"
 	"github.com/castaway-kv/castaway/server/internal/socket"
 )
 
-// Add enables /metrics and WebSockets for the server of b. Set c.Quota first.
+// Add enables /metrics, WebSockets and snapshots in etcd's format for the server of b. Set c.Quota first.
 func Add(c *api.Config, b backend.Backend) { AddWithCollectors(c, b) }
 
 // AddWithCollectors is like Add, but /metrics also serves the given collectors.
 func AddWithCollectors(c *api.Config, b backend.Backend, collectors ...prometheus.Collector) {
 	c.Metrics = metrics.New(b, c.Quota, collectors...)
 	c.ServeWebSocket = socket.Serve
+	c.SaveSnapshot = etcddb.Save
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/castaway-kv/castaway/server/api"
 	"github.com/castaway-kv/castaway/server/authconfig"
 	"github.com/castaway-kv/castaway/server/backend"
+	"github.com/castaway-kv/castaway/server/extras"
 )
 
 // Served executes test programs on our full server through gRPC, in a synctest bubble. The embedded state machine
@@ -36,7 +37,11 @@ func NewServed(p Program) (*Served, error) {
 	if err != nil {
 		return nil, err
 	}
-	s, err := api.New(backend.Of(node), api.Config{Authenticator: authenticator})
+
+	member := backend.Of(node)
+	config := api.Config{Authenticator: authenticator}
+	extras.Add(&config, member)
+	s, err := api.New(member, config)
 	if err != nil {
 		return nil, errors.Join(err, node.Close())
 	}

@@ -1,4 +1,4 @@
-package etcddb
+package etcdformat
 
 import (
 	"hash/crc32"
@@ -25,13 +25,13 @@ func Hash(store *mvcc.Store, at kv.Revision) (uint32, error) {
 
 	table := crc32.MakeTable(crc32.Castagnoli)
 	// etcd's hash begins with the name of the bucket.
-	sum := crc32.Checksum(keyBucket, table)
+	sum := crc32.Checksum(KeyBucket, table)
 	for c := range store.Versions() {
 		if c.ModRevision > at {
 			break
 		}
 		if c.ModRevision > store.Compacted() || counts(&c) {
-			key, value := encodeChange(&c)
+			key, value := EncodeChange(&c)
 			sum = crc32.Update(crc32.Update(sum, table, key), table, value)
 		}
 	}
