@@ -28,7 +28,9 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/castaway-kv/castaway/etcdtest"
+	"github.com/castaway-kv/castaway/etcdtest/simserver"
 	"github.com/castaway-kv/castaway/internal/golden"
+	"github.com/castaway-kv/castaway/server/extras"
 )
 
 var allFaults = flag.Bool("all-faults", false,
@@ -48,7 +50,7 @@ func TestFaults(t *testing.T) {
 
 	runs.Go(func() {
 		t.Run("ports", func(t *testing.T) {
-			ports = probeAll(beforeTimeout(t), t, *allFaults, simulate(t, true))
+			ports = probeAll(beforeTimeout(t), t, *allFaults, func() faultyCluster { return startPortCluster(t) })
 		})
 	})
 
@@ -94,7 +96,7 @@ func probeInVirtualTime(t *testing.T, all bool) (outcomes map[string]string) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Hour)
 		defer cancel()
-		outcomes = probeAll(ctx, t, all, simulate(t, false))
+		outcomes = probeAll(ctx, t, all, func() faultyCluster { return startVirtualCluster(t) })
 	})
 	return outcomes
 }
@@ -129,29 +131,34 @@ type faultyCluster interface {
 
 func memberName(member int) string { return fmt.Sprint("S", member+1) }
 
-// simulatedCluster is a faultyCluster in the simulator. It is reached through TCP ports, or within the process.
-type simulatedCluster struct {
+// command returns the statement that applies f to a member.
+func (f fault) command(member int) string {
+	if f == heal {
+		return string(f)
+	}
+	return string(f) + " " + memberName(member)
+}
+
+// simulatedPeers is the part of a faultyCluster that the simulator does not need, because it starts added members itself.
+type simulatedPeers struct{}
+
+func (simulatedPeers) newPeerURL() string { return "http://127.0.0.1:1" }
+func (simulatedPeers) startAdded(int)     {}
+
+// virtualCluster is a faultyCluster of etcdtest, which is reached within the process.
+type virtualCluster struct {
 	*etcdtest.Cluster
-	ports bool
+	simulatedPeers
 }
 
-// simulate returns a function that starts a simulatedCluster.
-func simulate(t *testing.T, ports bool) func() faultyCluster {
-	return func() faultyCluster { return simulatedCluster{etcdtest.New(t, etcdtest.Members(3)), ports} }
+func startVirtualCluster(t *testing.T) faultyCluster {
+	return virtualCluster{Cluster: etcdtest.New(t, etcdtest.Members(3))}
 }
 
-func (c simulatedCluster) inject(f fault, member int) {
-	if f != heal {
-		f += fault(" " + memberName(member))
-	}
-	c.Do(string(f))
-}
+func (c virtualCluster) inject(f fault, member int) { c.Do(f.command(member)) }
 
-func (c simulatedCluster) clientConfig(members ...int) clientv3.Config {
-	config := clientv3.Config{Logger: zap.NewNop()}
-	if !c.ports {
-		config = c.Config()
-	}
+func (c virtualCluster) clientConfig(members ...int) clientv3.Config {
+	config := c.Config()
 	config.Endpoints = nil
 	for _, member := range members {
 		config.Endpoints = append(config.Endpoints, c.Endpoints()[member])
@@ -159,15 +166,44 @@ func (c simulatedCluster) clientConfig(members ...int) clientv3.Config {
 	return config
 }
 
-func (c simulatedCluster) address(member int) (network, address string) {
-	if !c.ports {
-		return "", ""
-	}
-	return "tcp", strings.TrimPrefix(c.Endpoints()[member], "http://")
+func (virtualCluster) address(int) (network, address string) { return "", "" }
+
+// portCluster is a simulated faultyCluster on TCP ports. It is served as by castaway cluster, because the ports of
+// etcdtest have no /metrics.
+type portCluster struct {
+	simulatedPeers
+	t     *testing.T
+	sim   *simserver.Cluster
+	ports *simserver.Ports
 }
 
-func (simulatedCluster) newPeerURL() string { return "http://127.0.0.1:1" }
-func (simulatedCluster) startAdded(int)     {}
+func startPortCluster(t *testing.T) faultyCluster {
+	world, err := simserver.NewElected(simserver.DefaultConfig(3))
+	must(t, err)
+	sim := simserver.Start(world, nil)
+
+	ports, err := sim.Listen(simserver.ListenConfig{AddExtras: extras.Add})
+	must(t, err)
+	t.Cleanup(func() {
+		sim.Close()
+		must(t, ports.Close())
+	})
+	return portCluster{t: t, sim: sim, ports: ports}
+}
+
+func (c portCluster) inject(f fault, member int) { must(c.t, c.sim.Exec(f.command(member))) }
+
+func (c portCluster) clientConfig(members ...int) clientv3.Config {
+	config := clientv3.Config{Logger: zap.NewNop()}
+	for _, member := range members {
+		config.Endpoints = append(config.Endpoints, c.ports.URLs()[member])
+	}
+	return config
+}
+
+func (c portCluster) address(member int) (network, address string) {
+	return "tcp", strings.TrimPrefix(c.ports.URLs()[member], "http://")
+}
 
 // prober applies faults to a cluster, and records the outcomes of calls.
 type prober struct {
