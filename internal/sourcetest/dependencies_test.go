@@ -1,0 +1,46 @@
+package sourcetest
+
+import (
+	"go/token"
+	"os/exec"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// serverLibraries lists prefixes of the import paths that only a full server needs. Each library that etcdtest imports,
+// even indirectly, is added to the go.mod of its users.
+var serverLibraries = []string{
+	"github.com/golang-jwt/", "github.com/gorilla/websocket", "github.com/prometheus/", "go.etcd.io/bbolt",
+}
+
+// serverLibrariesOf returns the serverLibraries on which the package in dir depends.
+func serverLibrariesOf(t *testing.T, dir string) (found []string) {
+	t.Helper()
+	list := exec.CommandContext(t.Context(), "go", "list", "-deps", "./"+dir)
+	list.Dir = root
+	output, err := list.CombinedOutput()
+	if err != nil {
+		t.Fatalf("%v: %v\n%s", list, err, output)
+	}
+
+	for _, library := range serverLibraries {
+		if strings.Contains(string(output), "\n"+library) {
+			found = append(found, library)
+		}
+	}
+	return found
+}
+
+func TestEtcdtestImportsNoServerLibraries(t *testing.T) {
+	readModule(t, token.NewFileSet()) // Go's test cache does not notice the files that a child process reads
+	for _, library := range serverLibrariesOf(t, "etcdtest") {
+		t.Errorf("etcdtest depends on %s: use it only through server/extras or server/authconfig", library)
+	}
+}
+
+func TestServerLibrariesAreFound(t *testing.T) {
+	if found := serverLibrariesOf(t, "server/embed"); !slices.Equal(found, serverLibraries) {
+		t.Errorf("server/embed depends on %v, want %v", found, serverLibraries)
+	}
+}
