@@ -54,6 +54,7 @@ func TestPorts(t *testing.T) {
 	expect("GET", urls[0]+"/metrics", "is_leader 1", "has_leader 1")
 	expect("GET", urls[1]+"/metrics", "is_leader 0", "has_leader 1", "leader_changes_seen_total 1")
 	expect("GET", urls[1]+"/readyz", "200 OK")
+	expect("POST", urls[1]+"/v3/maintenance/snapshot", "200 OK", `"blob":`)
 
 	must(t, c.Exec("members add-learner S4"))
 	learner := ports.URLs()[3]

@@ -178,6 +178,19 @@ func TestNoGateway(t *testing.T) {
 	})
 }
 
+// Without package extras, a client learns which feature is missing.
+func TestWithoutExtras(t *testing.T) {
+	withServer(t, Config{Metrics: noMetrics{}}, func(f *fixture) {
+		f.server.config.ServeWebSocket = nil
+		f.server.service.config.SaveSnapshot = nil
+
+		f.expectHTTP("GET /metrics", "", 404, "has no metrics")
+		f.expectHTTP("POST "+snapshotPath, "{}", 501, "has no snapshots")
+		f.expectHTTP("POST /v3/maintenance/hashkv", "{}", 200, `"hash":`)
+		f.expect("WebSocket", errorOf(f.listen(nil).webSocket("ws://host/v3/watch", "")), websocket.ErrBadHandshake)
+	})
+}
+
 // webSocket opens a WebSocket as a page from origin would.
 func (p port) webSocket(url, origin string) (*websocket.Conn, error) {
 	dialer := websocket.Dialer{NetDial: func(_, _ string) (net.Conn, error) { return p.Dial() }}

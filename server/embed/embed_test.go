@@ -306,7 +306,9 @@ func TestHTTPRestrictions(t *testing.T) {
 
 func TestMetricsURLServesNoData(t *testing.T) {
 	url := start(t, embed.Config{MetricsURLs: []string{freePort}, V2: true, Profile: true}).MetricsURLs()[0]
-	check(t, certtest.Get(url+"/metrics", nil))
+	if text := httpText(t, "GET", url+"/metrics", "", ""); !strings.Contains(text, "etcd_disk_wal_fsync_duration_seconds_count") {
+		t.Errorf("the durations of syncs are missing in %.1000s", text)
+	}
 	for _, path := range []string{"/v2/keys", "/debug/pprof/"} {
 		if certtest.Get(url+path, nil) == nil {
 			t.Errorf("%s is served", path)
