@@ -135,7 +135,10 @@ func (n *Node) acceptReply(followerID ID, term Term, match Index, header ReplyHe
 
 // afterReply resumes what a reply from follower p may have unblocked: commits, learner promotion, replication,
 // leadership transfer and reads.
-func (n *Node) afterReply(p *progress) {
+//
+// A ping's reply or a stale rejection has no news about the follower's log. It must not cause a probe, because it can
+// arrive while the previous probe is still queued on a thin link.
+func (n *Node) afterReply(p *progress, hasNews bool) {
 	id := p.id
 	if p.match > n.commit {
 		n.advanceCommit()
@@ -147,16 +150,12 @@ func (n *Node) afterReply(p *progress) {
 	// Look p up again, because a new configuration replaces the list that it points into. It is nil if this member has
 	// stepped down, or the follower was removed.
 	if p = n.progressOf(id); p != nil {
-		n.replicate(p)
-	}
-	n.afterContact(id)
-}
-
-// afterContact is afterReply for a reply that says nothing new about the log of follower id. Such a reply must not
-// cause a probe, because it can arrive while the previous probe is still queued on a thin link.
-func (n *Node) afterContact(id ID) {
-	if p := n.progressOf(id); p != nil && id == n.lead.transfer.to {
-		n.tryTransfer(p)
+		if hasNews {
+			n.replicate(p)
+		}
+		if p.id == n.lead.transfer.to {
+			n.tryTransfer(p)
+		}
 	}
 
 	// Reads come last. Otherwise their heartbeats would carry the next entries, and the transport may skip heartbeats.

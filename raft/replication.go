@@ -91,6 +91,7 @@ func (n *Node) handleAppendEntriesReply(from ID, m *AppendEntriesReply) {
 		return
 	}
 
+	hasNews := true
 	fallsShortOfProbe := p.state == probing && p.awaitsReply && m.Match < p.probeEnd
 	switch {
 	case m.Success && n.config.Options.StopAndWait && fallsShortOfProbe:
@@ -101,13 +102,12 @@ func (n *Node) handleAppendEntriesReply(from ID, m *AppendEntriesReply) {
 		p.becomeReplicating(m.Match, n.log.first())
 	case p.isStaleRejection(m):
 		n.ignore(Stale)
-		n.afterContact(from)
-		return
+		hasNews = false
 	default:
 		n.backtrack(p, m)
 	}
 
-	n.afterReply(p) // this sends the next entries, or the next probe
+	n.afterReply(p, hasNews) // this sends the next entries, or the next probe
 }
 
 // isStaleRejection reports whether the leader has already reacted to what the rejection m says.
