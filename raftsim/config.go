@@ -79,7 +79,8 @@ type Config struct {
 	// MaxSteps, if positive, limits the number of simulation steps per second of virtual time, to detect endless loops
 	// of messages. A run that exceeds the limit ends with a violation of the property Progress.
 	MaxSteps int
-	// CorruptCheckTime is the interval at which members' stores are compared with the leader's; 0 disables that.
+	// CorruptCheckTime is the interval at which members' stores are compared with the leader's; 0 disables that. A
+	// comparison that takes longer than the interval is abandoned, so leave time for two round trips.
 	CorruptCheckTime unit.Time
 	// Machine is an optional state machine of the user's own. The cluster replicates it in
 	// addition to the store, and clients access it with kv.CommandRequest.

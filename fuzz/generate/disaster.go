@@ -104,7 +104,8 @@ func corruption(p *Profile, rng Source) fuzz.Case {
 	c := Case(&within, rng)
 	c.Config.BeyondModel = true
 	// A comparison is abandoned when the next one is due, so the interval must leave time for the leader's response.
-	c.Config.CorruptCheckTime = millis(rng, "corrupt check", 300, 1000)
+	// That takes two round trips, each of which fits into an election timeout.
+	c.Config.CorruptCheckTime = max(millis(rng, "corrupt check", 300, 1000), 2*c.Config.Timing.Election.Min)
 
 	// Only a run shows which keys exist, and when.
 	s := extendSchedule(&c.Config, rng)
