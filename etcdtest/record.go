@@ -159,7 +159,27 @@ func (s *recordedStream) RecvMsg(reply any) error {
 	case *pb.WatchResponse:
 		s.watches.Receive(recordedWatchResponse(r))
 	}
+	s.client.informAimer(reply)
 	return nil
+}
+
+// informAimer passes on what a response of a stream says about the effect of faults.
+func (x *client) informAimer(reply any) {
+	aimer := x.aimer()
+	if aimer == nil {
+		return
+	}
+
+	switch r := reply.(type) {
+	case *pb.LeaseKeepAliveResponse:
+		aimer.Renewed(x.name, kv.LeaseID(r.ID), kv.TTL(r.TTL).Duration())
+	case *pb.WatchResponse:
+		if r.CompactRevision != 0 {
+			aimer.Compacted(x.name)
+		} else if len(r.Events) > 0 {
+			aimer.Event(x.name, string(r.Events[0].Kv.Key))
+		}
+	}
 }
 
 func (s *recordedStream) recordEnd(err error) {

@@ -9,5 +9,7 @@
 //  3. A fault makes the program run recovery code: new sites, or those of its start-up once more. Further runs repeat
 //     that fault, and aim a second one at those.
 //
+// A run that passes counts only if its fault has had an effect, such as a lease that did expire; see [Trace.NoEffect].
+//
 // The search runs in the parent process. In each child, an [Injector] carries out one [Plan], and returns a [Trace].
 package aim

@@ -8,17 +8,12 @@ import (
 	"sync/atomic"
 	"time"
 
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
-
 	"github.com/castaway-kv/castaway/etcdtest/faults"
-	"github.com/castaway-kv/castaway/etcdtest/internal/outcome"
 	"github.com/castaway-kv/castaway/etcdtest/simserver"
 	"github.com/castaway-kv/castaway/internal/seedtest"
-	"github.com/castaway-kv/castaway/kv"
-	"github.com/castaway-kv/castaway/kv/watch"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/replica"
 )
 
 const (
@@ -45,18 +40,36 @@ type fault struct {
 	hasHit bool
 	// loss is what the site's calls get while f is in client.losing.
 	loss simserver.CallFault
+	// noEffect is Trace.NoEffect for this fault.
+	noEffect string
 }
 
 // hit records that f begins.
 func (f *fault) hit(format string, args ...any) (text string) {
 	f.locked(func() {
-		f.hasHit, f.isArmed = true, false
+		f.hasHit = true
+		f.isArmed = false
+		f.lastHit = f
 		f.trace.Hits++
 		f.inProgress++
 	})
 	kind, text := string(f.shot.Kind), fmt.Sprintf(format, args...)
 	f.sim.AddFault(seedtest.Fault{ID: f.shot.ID, Kind: kind, Text: kind + ": " + text}, 0)
 	return text
+}
+
+// missEffect records why f has not done what its kind is meant to test. The first reason stays.
+func (f *fault) missEffect(reason string) {
+	f.locked(func() { f.noEffect = cmp.Or(f.noEffect, reason) })
+}
+
+// observeLeader calls look with the replica of the leader, if there is one.
+func (f *fault) observeLeader(look func(*replica.Replica)) {
+	f.sim.Observe(func(w *raftsim.World) {
+		if id := w.Leader(); id != 0 {
+			look(w.Replica(id))
+		}
+	})
 }
 
 func (f *fault) finish() {
@@ -112,9 +125,14 @@ func (in *Injector) sendRequest(ctx context.Context, c *call, f *fault, send fun
 		return send(ctx)
 	}
 
+	if f.shot.FollowsResponse {
+		return f.sendAndStrike(ctx, send)
+	}
 	switch f.shot.Kind {
 	case faults.ProgramPause:
 		return f.suspendAndSend(ctx, send)
+	case faults.ClientPartition:
+		return f.cutOffAndSend(ctx, send)
 	case faults.LostRequest:
 		f.start(func() { whenHeld(f.loseRequests) })
 	case faults.LostResponse:
@@ -131,6 +149,21 @@ func (in *Injector) sendRequest(ctx context.Context, c *call, f *fault, send fun
 	return send(ctx)
 }
 
+// sendAndStrike injects a shot with FollowsResponse. If the request fails, the site's next call gets the shot.
+func (f *fault) sendAndStrike(ctx context.Context, send func(context.Context) error) error {
+	if err := send(ctx); err != nil || f.active.Err() != nil {
+		f.finish()
+		return err
+	}
+
+	if f.shot.Kind == faults.ProgramPause {
+		f.suspendAfterResponse()
+	} else {
+		f.start(func() { f.expireLeases(0) })
+	}
+	return nil
+}
+
 // matches reports whether a call that has reached the cluster is c, or can't be told from it.
 func (c *call) matches(arrived simserver.Call) bool {
 	op, _, key := describe(arrived.Content)
@@ -139,13 +172,17 @@ func (c *call) matches(arrived simserver.Call) bool {
 
 // loseRequests loses all requests of the client at this site for a while, because a retry would hide a single loss.
 func (f *fault) loseRequests(held *simserver.HeldCall) {
-	length := retryTime
-	if f.call.timeout <= maxTimeout {
-		length = max(length, f.call.timeout.Round(time.Second)+time.Second)
-	}
-
+	length := f.beyondRetries()
 	f.hit("for %v, %s loses each %v", length, held.Client, f.shot.Site)
 	f.keepLosing(held, simserver.DropRequest, length)
+}
+
+// beyondRetries returns a time that outlasts a few retries, and the deadline of the call.
+func (f *fault) beyondRetries() time.Duration {
+	if f.call.timeout > maxTimeout {
+		return retryTime
+	}
+	return max(retryTime, f.call.timeout.Round(time.Second)+time.Second)
 }
 
 // keepLosing gives a loss to a call, and for some time to the next ones of its client at this site.
@@ -210,103 +247,51 @@ func (f *fault) crash(held *simserver.HeldCall) {
 
 func (f *fault) compactBeforeRead(held *simserver.HeldCall) {
 	f.hit("the store is compacted before %s's %v", held.Client, f.shot.Site)
+	f.expectCompaction()
 	f.sim.ExecAll("pass-revisions; compact")
 	held.Release(simserver.CallFault{})
 }
 
-// suspendAndSend sends a request after a pause. A suspended process can't cancel it, so its context does not matter.
-func (f *fault) suspendAndSend(ctx context.Context, send func(context.Context) error) error {
-	defer f.finish()
-	f.suspend()
-
-	if ctx.Err() == nil {
-		return send(ctx)
-	}
-	late, cancel := context.WithTimeout(context.WithoutCancel(ctx), reactionTime)
-	defer cancel()
-	if f.call.process.IsDead() || status.Code(send(late)) == codes.Canceled { // its client has been closed
-		f.locked(func() { f.trace.Unfinished++ })
-	}
-	return status.FromContextError(ctx.Err()).Err()
-}
-
-// suspend blocks until the caller's leases have expired, and a successor has had the time to make the same call.
-func (f *fault) suspend() {
-	f.locked(func() { f.suspended[f.call.process]++ })
-	defer f.locked(func() { f.suspended[f.call.process]-- })
-
-	period := min(f.shot.Period, maxPeriod).Round(time.Second)
-	length := f.beyondLeases() + period
-	name := cmp.Or(f.call.holder.name, "a goroutine")
-	f.sim.Caption(f.hit("%s is suspended for %v before %v", name, length, f.shot.Site))
-	if !f.call.HasLease {
-		f.lastFor(length)
-		return
+// cutOffAndSend sends a request during an outage that the caller's leases survive. Unlike the loss of the site's
+// requests, the outage also hits the retries and the clean-up that come from other lines.
+func (f *fault) cutOffAndSend(ctx context.Context, send func(context.Context) error) error {
+	if f.call.HasLease {
+		f.sleep(commitTime) // clientv3 gives up on a new session whose first renewal fails
 	}
 
-	expiry := time.Now().Add(f.untilExpiry())
-	f.partition(f.call.holder, func() {
-		f.lastFor(length)
-		if f.shot.AwaitsStandby && f.lacksSuccessor(expiry) {
-			f.awaitStandby(expiry, period)
-		}
+	length := f.beyondRetries()
+	if remaining := f.remainingTTLs(); len(remaining) > 0 {
+		// The rest is for the client to reconnect, and to renew the lease.
+		const renewalTime = 2 * time.Second
+		length = min(remaining[0]-min(renewalTime, remaining[0]/3), maxTimeout).Truncate(100 * time.Millisecond)
+	}
+	f.start(func() {
+		f.hit("%s is cut off for %v, from %v on", f.call.client.name, length, f.shot.Site)
+		f.partition([]*client{f.call.client}, func() { f.lastFor(length) })
 	})
+
+	f.awaitHealing(ctx, f.call.client)
+	return send(ctx)
 }
 
-// awaitStandby prolongs a pause, because a standby may poll far less often than the leader writes.
-func (f *fault) awaitStandby(expiry time.Time, period time.Duration) {
-	for f.lacksSuccessor(expiry) && time.Since(expiry) < maxStandbyTime {
-		if !f.sleep(reactionTime) {
-			return
-		}
-	}
-	f.sleep(period + time.Second)
-	f.sim.RecordFault("the pause has lasted longer, to let another client act (long-outage allows that)")
-}
-
-// untilExpiry returns how long the caller's leases last without a renewal, except for those that no fault outlasts.
-func (f *fault) untilExpiry() (d time.Duration) {
-	for _, l := range f.sim.Activity().Leases {
-		if l.Client == f.call.holder.name && l.TTL <= outcome.MaxTTL {
-			d = max(d, l.Remaining)
-		}
-	}
-	return d
-}
-
-// lacksSuccessor reports whether other live clients have written, and none of them has made a call since the expiry of
-// the caller's leases.
-func (f *fault) lacksSuccessor(expiry time.Time) (lacks bool) {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	for _, x := range f.clients {
-		if x == f.call.client || x == f.call.holder || !x.hasWritten || x.process.IsDead() {
-			continue
-		}
-		if x.lastCall.After(expiry) {
-			return false
-		}
-		lacks = true
-	}
-	return lacks
-}
-
-func (f *fault) beyondLeases() (d time.Duration) {
-	f.locked(func() { d = f.call.holder.ttl + reactionTime })
-	return d
-}
-
-// partition separates a client from all members while it calls during. Partitions that overlap end together.
-func (f *fault) partition(x *client, during func()) {
+// partition separates clients from all members while it calls during. Partitions that overlap end together.
+func (f *fault) partition(clients []*client, during func()) {
 	var healed chan struct{}
+	var commands string
 	f.locked(func() {
 		if f.partitions == 0 {
 			f.healed = make(chan struct{})
 		}
 		f.partitions++
-		x.isCutOff, healed = true, f.healed
+		healed = f.healed
+		for _, x := range clients {
+			if !x.isCutOff {
+				x.isCutOff = true
+				commands += "partition client " + x.name + ";"
+			}
+		}
 	})
-	f.sim.ExecAll("partition client " + x.name)
+	f.sim.ExecAll(commands)
 	during()
 
 	var isLast bool
@@ -340,15 +325,6 @@ func (f *fault) strikeCluster() {
 	}
 }
 
-func (f *fault) expireLeases(delay time.Duration) {
-	if !f.sleep(delay) {
-		return
-	}
-	length := f.beyondLeases()
-	f.hit("%s is cut off for %v after %v", f.call.holder.name, length, f.shot.Site)
-	f.partition(f.call.holder, func() { f.lastFor(length) })
-}
-
 func (f *fault) stopAllMembers() {
 	const electionTime = 3 * time.Second
 	var members []raft.ID
@@ -362,52 +338,4 @@ func (f *fault) stopAllMembers() {
 	f.sleep(electionTime)
 	f.locked(func() { f.isDown = false })
 	f.reconnect()
-}
-
-// strikeWatch injects a fault of the watcher of a span that is about to be created.
-func (f *fault) strikeWatch(span kv.Span) {
-	whenHeld := func(kind simserver.CallKind, inject func(*simserver.HeldCall)) {
-		matches := func(c simserver.Call) bool {
-			r, hasEvents := c.Content.(watch.Response)
-			return c.Client == f.call.client.name && c.Kind == kind && (!hasEvents || span.Contains(r.Events[0].KV.Key))
-		}
-		if held := f.sim.Hold(f.active, matches, 0, 0); held != nil {
-			inject(held)
-		}
-	}
-
-	f.start(func() {
-		switch kind := f.shot.Kind; {
-		case kind == faults.WatchGap:
-			whenHeld(simserver.Watch, f.delayWatch)
-		case kind == faults.WatchLag:
-			whenHeld(simserver.Events, f.delayWatch)
-		case kind != faults.Compaction:
-			f.strikeCluster()
-		case f.shot.IsVariant: // it is sure to miss an event, if one ever comes
-			whenHeld(simserver.Events, func(held *simserver.HeldCall) {
-				f.compactBehindWatch()
-				held.Release(simserver.CallFault{})
-			})
-		case f.sleep(time.Second):
-			f.compactBehindWatch()
-		}
-	})
-}
-
-// delayWatch holds back the creation of a watcher, or its events.
-func (f *fault) delayWatch(held *simserver.HeldCall) {
-	f.hit("%s's %v is %v late", held.Client, f.shot.Site, reactionTime)
-	f.sim.RecordFault(held.Text + " is delayed in the network")
-	f.lastFor(reactionTime)
-	held.Release(simserver.CallFault{IsLagging: held.Kind == simserver.Events})
-}
-
-func (f *fault) compactBehindWatch() {
-	f.hit("the store is compacted while %s's %v is disconnected", f.call.client.name, f.shot.Site)
-	f.partition(f.call.client, func() {
-		f.sim.ExecAll("disconnect " + f.call.client.name)
-		f.lastFor(reactionTime / 2)
-		f.sim.ExecAll("pass-revisions; compact")
-	})
 }

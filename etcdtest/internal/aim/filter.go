@@ -32,18 +32,15 @@ func (list Filters) CanBeAimed() bool {
 
 // Validate returns an error if no run could match.
 func (list Filters) Validate() error {
-	classes := []string{read, write, watcher, renewal, touch, other}
 	for _, f := range list {
-		if _, err := faults.ParseKind(string(f.Kind)); err != nil {
+		if err := f.Validate(); err != nil {
 			return err
 		}
 		switch {
 		case (f.At != "") != list.AreAimed():
 			return errors.New("either all faults have At, or none")
-		case (f.At+f.In != "" || f.Kind == faults.LongOutage) && !slices.Contains(classes, f.At):
-			return fmt.Errorf("%s: expected one of %q as At, found %q", f.Kind, classes, f.At)
-		case f.At != "" && kindOf(f.Kind) == nil:
-			return fmt.Errorf("%s can't be aimed: give only the kind", f.Kind)
+		case f.Kind == faults.LongOutage && f.At == "": // no seed has this kind
+			return f.unknownClass()
 		}
 	}
 	if len(list) == 0 || (list.AreAimed() && !list.CanBeAimed()) {
@@ -52,9 +49,34 @@ func (list Filters) Validate() error {
 	return nil
 }
 
+var classes = []string{read, write, watcher, renewal, touch, other}
+
+// Validate returns an error if no fault could match.
+func (f Filter) Validate() error {
+	_, err := faults.ParseKind(string(f.Kind))
+	switch {
+	case err != nil:
+		return err
+	case f.At+f.In != "" && !slices.Contains(classes, f.At):
+		return f.unknownClass()
+	case f.At != "" && kindOf(f.Kind) == nil:
+		return fmt.Errorf("%s can't be aimed: give only the kind", f.Kind)
+	}
+	return nil
+}
+
+func (f Filter) unknownClass() error {
+	return fmt.Errorf("%s: expected one of %q as At, found %q", f.Kind, classes, f.At)
+}
+
 // allow reports whether the fault with the given index in a plan may be of a kind, and at a site.
 func (list Filters) allow(index int, kind faults.Kind, u *Usage) bool {
 	return len(list) == 0 || (index < len(list) && list[index].Kind == kind && list[index].matches(u))
+}
+
+// Matches reports whether a filter describes a shot of this search.
+func (s *Search) Matches(f Filter, shot Shot) bool {
+	return f.Kind == shot.Kind && f.matches(&s.bySite[shot.Site].Usage)
 }
 
 func (f Filter) matches(u *Usage) bool {
@@ -98,16 +120,21 @@ func (list Filters) Code() string {
 
 	var lines []string
 	for _, f := range list {
-		fields := "Kind: faults."
-		for word := range strings.SplitSeq(string(f.Kind), "-") {
-			fields += english.Capitalize(word)
-		}
-		if f.At != "" {
-			fields += fmt.Sprintf(", At: %q, In: %q", f.At, f.In)
-		}
-		lines = append(lines, "    etcdtest.Fault{"+fields+"}")
+		lines = append(lines, "    "+f.Code())
 	}
 	return "etcdtest.Run(t, test, etcdtest.Only( // and your other options\n" + strings.Join(lines, ",\n") + "))\n"
+}
+
+// Code returns f as a literal of the type etcdtest.Fault.
+func (f Filter) Code() string {
+	fields := "Kind: faults."
+	for word := range strings.SplitSeq(string(f.Kind), "-") {
+		fields += english.Capitalize(word)
+	}
+	if f.At != "" {
+		fields += fmt.Sprintf(", At: %q, In: %q", f.At, f.In)
+	}
+	return "etcdtest.Fault{" + fields + "}"
 }
 
 // FiltersOf returns filters under which a search has the selected shots of p. A second shot keeps the first even if
@@ -115,11 +142,16 @@ func (list Filters) Code() string {
 func (s *Search) FiltersOf(p *Plan, selection seedtest.Selection) (list Filters) {
 	for _, shot := range p.Shots {
 		if selection.Includes(shot.ID) || selection.Includes(p.Shots[len(p.Shots)-1].ID) {
-			r := s.bySite[shot.Site]
-			list = append(list, Filter{shot.Kind, r.Class, functionName(s.frameOf(r))})
+			list = append(list, s.FilterOf(shot))
 		}
 	}
 	return list
+}
+
+// FilterOf returns the filter that describes a shot best.
+func (s *Search) FilterOf(shot Shot) Filter {
+	r := s.bySite[shot.Site]
+	return Filter{shot.Kind, r.Class, functionName(s.frameOf(r))}
 }
 
 // FramesOf returns the line of each selected shot, in the function that its filter names.

@@ -3,9 +3,12 @@ package aim
 import (
 	"cmp"
 	"context"
+	"errors"
 	"slices"
 	"sync"
 	"time"
+
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 
 	"github.com/castaway-kv/castaway/etcdtest/faults"
 	"github.com/castaway-kv/castaway/etcdtest/inject"
@@ -27,8 +30,10 @@ type Shot struct {
 	Skip int
 	// IsVariant selects a second form of the fault, such as a timeout instead of a broken connection.
 	IsVariant bool
-	// Period is that of the site: a successor may take as long to make the same call.
-	Period time.Duration
+	// FollowsResponse begins a pause or a lease outage when the call has succeeded, before the caller learns of that.
+	FollowsResponse bool
+	// Period is that of the site: a successor may take as long to make the same call. EventDelay is the site's too.
+	Period, EventDelay time.Duration
 	// AwaitsStandby lets a pause last for minutes, until another client acts.
 	AwaitsStandby bool
 }
@@ -53,6 +58,8 @@ type Trace struct {
 	Sites []Usage
 	// Hits counts the faults that have begun, and Unfinished those of them that the test has cut short.
 	Hits, Unfinished int
+	// NoEffect says why the last of them has not done what its kind is meant to test, or is "".
+	NoEffect string
 	// Waited is when WaitForFaults has returned, or 0.
 	Waited time.Duration
 	// IsOff is set if the test has ended the faults before its first request.
@@ -79,15 +86,17 @@ type Injector struct {
 	patterns map[Site]int
 	// isArmed is set while the next shot has chosen its call, and has not hit yet.
 	isArmed bool
+	// lastHit is the fault that has begun last, or nil.
+	lastHit *fault
 	// inProgress counts the faults that have hit and not ended. quietFrom is when WaitForFaults may return.
 	inProgress int
 	quietFrom  time.Duration
 	clients    map[string]*client
 	// lastHolder has the last client with a lease that each goroutine or process has used, and under nil that anybody
-	// has. lastFrames has each goroutine's last stack, and grants the stack that has granted each lease.
+	// has. lastFrames has each goroutine's last stack.
 	lastHolder map[any]*client
 	lastFrames map[int][]goruntime.Frame
-	grants     map[kv.LeaseID][]goruntime.Frame
+	leases     map[kv.LeaseID]*lease
 	// partitions counts the faults that keep a client cut off, and healed is closed after the last of them.
 	partitions int
 	healed     chan struct{}
@@ -108,6 +117,9 @@ type client struct {
 	// losing has the faults that lose the messages of a site for now. onResponse is called after each success.
 	losing     map[Site]*fault
 	onResponse []func(class string)
+	// compaction is the last fault that was meant to compact a watch or a read of this client, or nil.
+	compaction   *fault
+	idleWatchers map[kv.Span]idleWatcher
 }
 
 // call is one call of a site.
@@ -129,7 +141,7 @@ func NewInjector(sim *inject.Session, plan Plan, selection seedtest.Selection, r
 		sim: sim, plan: plan, reconnect: reconnect, began: time.Now(), quietFrom: time.Minute,
 		sites: map[Site]*Usage{}, patterns: map[Site]int{}, clients: map[string]*client{},
 		lastHolder: map[any]*client{}, lastFrames: map[int][]goruntime.Frame{},
-		grants: map[kv.LeaseID][]goruntime.Frame{}, suspended: map[*process.Process]int{},
+		leases: map[kv.LeaseID]*lease{}, suspended: map[*process.Process]int{},
 	}
 	in.active, in.end = context.WithCancel(context.Background())
 	return in
@@ -143,6 +155,10 @@ func (in *Injector) locked(f func()) {
 
 // Request sends a result of simserver.RecordedRequest for a client, perhaps with a fault.
 func (in *Injector) Request(ctx context.Context, name string, request any, send func(context.Context) error) error {
+	if r, ok := request.(kv.LeaseRevokeRequest); ok { // the caller no longer relies on this lease
+		in.locked(func() { delete(in.leases, r.ID) })
+	}
+
 	op, class, key := describe(request)
 	c := in.newCall(name, op, class, key, stall.CallerFrames())
 	if deadline, ok := ctx.Deadline(); ok {
@@ -159,51 +175,17 @@ func (in *Injector) Request(ctx context.Context, name string, request any, send 
 	err := in.sendRequest(ctx, c, in.observe(c), send)
 	if err == nil {
 		in.noteResponse(c)
+	} else if errors.Is(err, rpctypes.ErrGRPCCompacted) {
+		in.Compacted(name)
 	}
 	return err
-}
-
-// Granted tells the injector that the calling goroutine has got a lease for a client.
-func (in *Injector) Granted(name string, id kv.LeaseID, ttl time.Duration) {
-	c := in.newCall(name, "grant", write, "", stall.CallerFrames())
-	if ttl <= outcome.MaxTTL {
-		in.locked(func() {
-			in.grants[id], c.client.ttl = c.Frames, max(c.client.ttl, ttl)
-			in.noteHolder(c)
-		})
-	}
-}
-
-// Renew must be called before a client renews a lease. That site has the stack of the grant.
-func (in *Injector) Renew(name string, id kv.LeaseID) {
-	var frames []goruntime.Frame
-	in.locked(func() {
-		frames = in.grants[id]
-		delete(in.grants, id) // only the first renewal counts, so that a new session looks like a new start-up
-	})
-	if frames == nil {
-		return
-	}
-
-	if f := in.observe(in.newCall(name, "renew", renewal, "", frames)); f != nil {
-		f.start(func() { f.expireLeases(0) })
-	}
-}
-
-// Watch must be called before a client creates a watcher. lines is a result of stall.WatchCallers.
-func (in *Injector) Watch(name string, lines string, span kv.Span) {
-	c := in.newCall(name, "watch", watcher, span.Key, stall.FramesOf(lines))
-	c.Site.Lines = lines
-	if f := in.observe(c); f != nil {
-		f.strikeWatch(span)
-	}
 }
 
 // Touch must be called before the calling goroutine accesses the resource of a lock. It may suspend the caller.
 func (in *Injector) Touch(resource string) {
 	if f := in.observe(in.newCall("", touch, touch, resource, stall.CallerFrames())); f != nil {
 		defer f.finish()
-		f.suspend()
+		f.suspend("before")
 	}
 }
 
@@ -232,12 +214,12 @@ func (in *Injector) newCall(name, op, class, key string, frames []goruntime.Fram
 		frames = in.lastFrames[goroutine]
 	}
 	in.lastFrames[goroutine] = frames
-	if in.clients[name] == nil {
-		in.clients[name] = &client{name: name, process: process.Current(), losing: map[Site]*fault{}}
-	}
 
-	c := &call{client: in.clients[name], holder: in.clients[name], process: process.Current(), key: key}
-	c.client.lastCall, c.client.hasWritten = time.Now(), c.client.hasWritten || class == write
+	x := in.clientNamed(name)
+	x.lastCall = time.Now()
+	x.hasWritten = x.hasWritten || class == write
+
+	c := &call{client: x, holder: x, process: process.Current(), key: key}
 	if c.client.ttl == 0 {
 		c.holder = cmp.Or(in.lastHolder[goroutine], in.lastHolder[c.process], c.client)
 	}
@@ -246,9 +228,19 @@ func (in *Injector) newCall(name, op, class, key string, frames []goruntime.Fram
 	}
 	c.Usage = Usage{
 		Site: Site{op, patternOf(key), cmp.Or(stall.FormatFrames(frames), "in clientv3")}, Class: class, Frames: frames,
-		HasLease: c.holder.ttl > 0, HasToken: c.client.hasToken && op != login, CanCrash: c.process.IsRunning(),
+		HasLease: len(in.leasesOf(c.holder)) > 0, HasToken: x.hasToken && op != login, CanCrash: c.process.IsRunning(),
 	}
 	return c
+}
+
+// clientNamed returns the record of a client, which it creates at the first call. It needs the lock.
+func (in *Injector) clientNamed(name string) *client {
+	if in.clients[name] == nil {
+		in.clients[name] = &client{
+			name: name, process: process.Current(), losing: map[Site]*fault{}, idleWatchers: map[kv.Span]idleWatcher{},
+		}
+	}
+	return in.clients[name]
 }
 
 // noteResponse is called when c has succeeded, before the program learns of that.
@@ -312,6 +304,9 @@ func (in *Injector) observe(c *call) *fault {
 	if shot.Site != c.Site || u.Count <= shot.Skip || !kindOf(shot.Kind).appliesTo(&c.Usage) {
 		return nil
 	}
+	if shot.FollowsResponse && !c.HasLease {
+		return nil
+	}
 	in.isArmed = true
 	in.running.Add(1)
 	return &fault{Injector: in, shot: shot, call: c}
@@ -367,6 +362,9 @@ func (in *Injector) Trace() *Trace {
 	defer in.mu.Unlock()
 
 	trace := in.trace
+	if in.lastHit != nil {
+		trace.NoEffect = in.lastHit.noEffect
+	}
 	for _, u := range in.sites {
 		trace.Sites = append(trace.Sites, *u)
 	}

@@ -55,17 +55,25 @@ type queuedPlan struct {
 	rank int
 }
 
-// The states of a cell. All but the first two complete the sentence "Not tested, because …".
+// The states of a cell. All but the first three complete the sentence "Not tested, because …".
 const (
 	tested       = "ok"
+	accepted     = "known"
 	inOtherShard = "shard"
 	overBudget   = "the budget was used up (see -castaway.aimed and -timeout)"
 	tooLate      = "it runs only after the end of the faults"
-	noEvent      = "no event came"
 	notHit       = "the call did not come again, or the test ended first"
 	cutShort     = "the test or the client ended during the fault (call WaitForFaults first)"
 	doesNotWait  = "the test calls neither WaitForFaults nor Eventually"
 	tooDeep      = "it runs only after two faults, or after a long outage"
+
+	// With these, the fault has found its call, but has not had its effect.
+	noEvent       = "no event came"
+	noWrite       = "no write to the watched keys fell into the gap"
+	notCompacted  = "no watch or read failed because of the compaction"
+	noLease       = "the client's leases had ended before the fault"
+	leaseSurvived = "a lease did not expire"
+	callerStopped = "the caller did not go on after the pause"
 )
 
 // NewSearch begins a search, given the trace of a run without faults.
@@ -106,15 +114,24 @@ func (s *Search) addFirstFaults(r *row) {
 			continue
 		}
 
-		s.add(nil, &r.Usage, Shot{Kind: k.kind})
+		s.addForms(nil, &r.Usage, Shot{Kind: k.kind})
 		if k.hasVariant || (r.Count > 1 && k.kind != faults.LongOutage) {
-			s.add(nil, &r.Usage, Shot{Kind: k.kind, Skip: r.Count / 2, IsVariant: true})
+			s.addForms(nil, &r.Usage, Shot{Kind: k.kind, Skip: r.Count / 2, IsVariant: true})
 		}
 		// A regression test must not depend on which call an edit has made the first or the middle one.
 		const maxCalls = 8
 		for skip := 1; len(s.config.Only) == 1 && skip < min(r.Count, maxCalls); skip++ {
-			s.add(nil, &r.Usage, Shot{Kind: k.kind, Skip: skip})
+			s.addForms(nil, &r.Usage, Shot{Kind: k.kind, Skip: skip})
 		}
+	}
+}
+
+// addForms is like add, but suspends the holder of a lease both before its request and after the response.
+func (s *Search) addForms(earlier []Shot, u *Usage, shot Shot) {
+	s.add(earlier, u, shot)
+	if shot.Kind == faults.ProgramPause && u.HasLease && u.is(read, write) {
+		shot.FollowsResponse = true
+		s.add(earlier, u, shot)
 	}
 }
 
@@ -134,7 +151,10 @@ func (s *Search) add(earlier []Shot, u *Usage, shot Shot) {
 		rank = r.plans
 		r.plans++
 	}
-	shot.ID, shot.Site, shot.Period = fmt.Sprint(len(earlier)+1), u.Site, u.Period
+	shot.ID = fmt.Sprint(len(earlier) + 1)
+	shot.Site = u.Site
+	shot.Period = u.Period
+	shot.EventDelay = u.EventDelay
 	shot.AwaitsStandby = s.config.Kinds.Has(faults.LongOutage) // otherwise the program may give up after some minutes
 	s.queue = append(s.queue, queuedPlan{Plan{append(slices.Clip(earlier), shot), u.Last + reactionTime}, rank})
 }
@@ -157,17 +177,28 @@ func (s *Search) Passed() int { return s.passed }
 // HasWaitedLonger reports whether WaitForFaults has taken longer in a run than without faults. t may be nil.
 func (s *Search) HasWaitedLonger(t *Trace) bool { return t != nil && t.Waited > s.waited }
 
-// AddUntested records why a plan has tested nothing.
+// AddUntested records why the run of a plan has been interrupted. That is a gap even if another plan for the same cell
+// passes.
 func (s *Search) AddUntested(p Plan, reason string) {
 	last := p.Shots[len(p.Shots)-1]
-	r := s.bySite[last.Site]
-	// A plan that has missed its call or event is no gap if another plan for the cell passes. Any other reason is.
-	if reason != notHit && reason != noEvent {
-		r.interruptions[last.Kind] = reason
-	}
+	s.bySite[last.Site].interruptions[last.Kind] = reason
+	s.addMiss(last, reason)
+}
+
+// addMiss records why a shot has tested nothing. That is no gap if another plan for the same cell passes.
+func (s *Search) addMiss(shot Shot, reason string) {
 	// A cell is overBudget until one of its plans has run. Keep a pass, or an earlier reason.
-	if r.cells[last.Kind] == overBudget {
-		r.cells[last.Kind] = reason
+	if r := s.bySite[shot.Site]; r.cells[shot.Kind] == overBudget {
+		r.cells[shot.Kind] = reason
+	}
+}
+
+// AddAccepted records that the test has failed after some shots of a plan, in a way that it has accepted.
+func (s *Search) AddAccepted(p Plan, hits int) {
+	if last := p.Shots[len(p.Shots)-1]; hits < len(p.Shots) {
+		s.addMiss(last, notHit)
+	} else {
+		s.bySite[last.Site].cells[last.Kind] = accepted
 	}
 }
 
@@ -180,16 +211,28 @@ func (s *Search) AddPass(p Plan, t *Trace) {
 	case !isReached && r.Count == 0 && len(p.Shots) == 1:
 		s.abandon(r)
 	case hasMissed && isReached && last.Kind == faults.WatchLag:
-		s.AddUntested(p, noEvent)
+		s.addMiss(last, noEvent)
 	case hasMissed:
-		s.AddUntested(p, notHit)
+		s.addMiss(last, notHit)
 	case t.Unfinished > 0:
 		s.AddUntested(p, cutShort)
+	case t.NoEffect != "":
+		s.addMiss(last, t.NoEffect)
 	default:
-		r.cells[last.Kind] = tested
+		if r.cells[last.Kind] != accepted {
+			r.cells[last.Kind] = tested
+		}
 		if len(p.Shots) >= len(s.config.Only) {
 			s.passed++
 		}
+	}
+
+	// A short critical section is over before the usual outage begins, so try one that begins at once.
+	isTooLate := !hasMissed && t.NoEffect == noLease && last.Kind == faults.LeaseOutage
+	if isTooLate && !last.FollowsResponse && r.is(read, write) {
+		again := last
+		again.FollowsResponse = true
+		s.add(p.Shots[:len(p.Shots)-1], &r.Usage, again)
 	}
 
 	for _, u := range t.Sites {
@@ -215,16 +258,24 @@ var restartingKinds = []faults.Kind{faults.LeaseOutage, faults.Compaction, fault
 
 // addSecondFaults aims at the calls of a site that a first fault has caused, unless similar plans exist.
 func (s *Search) addSecondFaults(first Shot, r *row, u *Usage) {
-	isRecovery := !r.isOriginal && len(r.followedUp) == 0
+	isNewCause := !slices.Contains(r.followedUp, first.Kind)
 	isStartUp := r.faultFreeCount > 0 && r.Last-r.First < reactionTime
-	isRestart := isStartUp && slices.Contains(restartingKinds, first.Kind) && !slices.Contains(r.followedUp, first.Kind)
-	if !isRecovery && !isRestart && len(s.config.Only) < 2 {
+	isRestart := isStartUp && slices.Contains(restartingKinds, first.Kind) && isNewCause
+
+	kinds := s.kindsAt(u, 1)
+	switch {
+	case isRestart, len(s.config.Only) == 2:
+	case r.isOriginal || !isNewCause:
 		return
+	case len(r.followedUp) > 0:
+		// This recovery code has had all faults after another cause. But what its failure leaves behind depends on the
+		// cause: a retry is needed after a lost request, and not after a lost response.
+		kinds = slices.DeleteFunc(kinds, func(k aimedKind) bool { return k.kind != faults.LostRequest })
 	}
 
 	r.followedUp = append(r.followedUp, first.Kind)
 	u.Period = 0 // the first fault has caused the long wait
-	for _, k := range s.kindsAt(u, 1) {
-		s.add([]Shot{first}, u, Shot{Kind: k.kind, Skip: r.faultFreeCount})
+	for _, k := range kinds {
+		s.addForms([]Shot{first}, u, Shot{Kind: k.kind, Skip: r.faultFreeCount})
 	}
 }

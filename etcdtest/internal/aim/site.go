@@ -49,7 +49,9 @@ type Usage struct {
 	Count int
 	// First and Last are the times of those calls, since the start of the run. Period is the longest wait for a call.
 	First, Last, Period time.Duration
-	// These say which faults apply.
+	// EventDelay is the longest time that one of the site's watchers has waited for its first event.
+	EventDelay time.Duration
+	// These say which faults apply. HasLease means that the caller has a lease that a fault can outlast.
 	HasLease, HasToken, CanCrash, NeedsHistory bool
 
 	latest time.Duration
@@ -90,6 +92,7 @@ var aimedKinds = []aimedKind{
 	{faults.Compaction, "compacted", true, func(u *Usage) bool { return u.is(watcher) || u.NeedsHistory }},
 	{faults.LeaseOutage, "expiry", false, func(u *Usage) bool { return u.HasLease && !u.is(touch) }},
 	{faults.LostRequest, "lost", false, func(u *Usage) bool { return u.is(read, write) }},
+	{faults.ClientPartition, "partition", false, func(u *Usage) bool { return u.is(read, write) }},
 	{faults.ProgramCrash, "crash", true, func(u *Usage) bool { return u.is(write) && u.CanCrash }},
 	{faults.LateWrite, "late", true, func(u *Usage) bool { return u.is(write) }},
 	{faults.WatchGap, "gap", false, func(u *Usage) bool { return u.is(watcher) }},

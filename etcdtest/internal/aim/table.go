@@ -12,7 +12,9 @@ import (
 	"github.com/castaway-kv/castaway/internal/english"
 )
 
-func isGap(cell string) bool { return cell != "" && cell != tested && cell != inOtherShard }
+func isHit(cell string) bool { return cell == tested || cell == accepted }
+
+func isGap(cell string) bool { return cell != "" && !isHit(cell) && cell != inOtherShard }
 
 func (r *row) has(matches func(cell string) bool) bool {
 	return slices.ContainsFunc(slices.Collect(maps.Values(r.cells)), matches)
@@ -21,7 +23,7 @@ func (r *row) has(matches func(cell string) bool) bool {
 // isNeverHit reports whether no fault has hit a site, also in other shards as far as this one can tell.
 func (r *row) isNeverHit() bool {
 	isLate := r.has(func(cell string) bool { return cell == tooLate })
-	return !r.has(func(cell string) bool { return cell == tested || (cell == inOtherShard && !isLate) })
+	return !r.has(func(cell string) bool { return isHit(cell) || (cell == inOtherShard && !isLate) })
 }
 
 // gap returns why some runs with a kind of fault have not tested a site, or "".
@@ -32,7 +34,11 @@ func (r *row) gap(kind faults.Kind) string {
 	return r.interruptions[kind]
 }
 
-func (r *row) isComplete() bool { return !r.has(isGap) && len(r.interruptions) == 0 }
+// isComplete reports whether a site has passed all its faults.
+func (r *row) isComplete() bool {
+	isAccepted := func(cell string) bool { return cell == accepted }
+	return !r.has(isGap) && !r.has(isAccepted) && len(r.interruptions) == 0
+}
 
 // Table returns which site has had which fault, and why others were not tested. Warnings has the sites without any.
 func (s *Search) Table() string {
@@ -78,7 +84,7 @@ func (r *row) mark(k aimedKind) string {
 	switch {
 	case isGap(r.cells[k.kind]):
 		return "NO"
-	case r.interruptions[k.kind] != "":
+	case r.interruptions[k.kind] != "" && r.cells[k.kind] != accepted:
 		return "part"
 	}
 	return cmp.Or(r.cells[k.kind], "-")
@@ -114,6 +120,7 @@ func (s *Search) Warnings() (lines []string) {
 		}
 	}
 
+	lines = append(lines, s.formatKindsWithoutEffect()...)
 	lines = append(lines, s.formatInterruptions()...)
 	if len(s.queue) > 0 {
 		lines = append(lines, fmt.Sprintf("%s left, because %s", english.Count(len(s.queue), "aimed run"), overBudget))
@@ -131,6 +138,26 @@ func (r *row) whyNeverHit(kinds []aimedKind) string {
 		return tooLate
 	}
 	return tooDeep
+}
+
+// formatKindsWithoutEffect returns a warning for each kind of fault that should have let a lease expire, but has had no
+// effect anywhere. The faults of watches get none, because the watch of an election often has no event at all.
+func (s *Search) formatKindsWithoutEffect() (lines []string) {
+	isWithoutEffect := func(cell string) bool { return cell == noLease || cell == leaseSurvived || cell == callerStopped }
+	for _, k := range aimedKinds {
+		var cells []string
+		for _, r := range s.rows {
+			if r.HasLease {
+				cells = append(cells, r.cells[k.kind])
+			}
+		}
+
+		i := slices.IndexFunc(cells, isWithoutEffect)
+		if i >= 0 && !slices.ContainsFunc(cells, isHit) && !slices.Contains(cells, inOtherShard) {
+			lines = append(lines, fmt.Sprintf("No aimed run tested %s, because %s", k.kind, cells[i]))
+		}
+	}
+	return lines
 }
 
 // formatInterruptions returns a warning for each reason why a run that has found its call has tested nothing.

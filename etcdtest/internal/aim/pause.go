@@ -1,0 +1,101 @@
+package aim
+
+import (
+	"cmp"
+	"context"
+	"time"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+)
+
+// A real pause can fall anywhere, but a fault can only suspend the program in a call. That leaves two places, which
+// find different bugs:
+//
+//   - Before a request is sent. A write then arrives after the lease has expired. But the pause has used up the
+//     request's deadline, so the caller gets an error, and usually stops.
+//   - After a response, which stands for all work until the next request. The caller then makes a new context, and
+//     goes on as if it still had its lease.
+
+// suspendAndSend sends a request after a pause. A suspended process can't cancel it, so its context does not matter.
+func (f *fault) suspendAndSend(ctx context.Context, send func(context.Context) error) error {
+	defer f.finish()
+	f.suspend("before")
+	if ctx.Err() == nil {
+		return send(ctx)
+	}
+
+	if f.call.HasLease {
+		f.missEffect(callerStopped)
+	}
+	late, cancel := context.WithTimeout(context.WithoutCancel(ctx), reactionTime)
+	defer cancel()
+	if f.call.process.IsDead() || status.Code(send(late)) == codes.Canceled { // its client has been closed
+		f.locked(func() { f.trace.Unfinished++ })
+	}
+	return status.FromContextError(ctx.Err()).Err()
+}
+
+// suspendAfterResponse keeps the caller from seeing a response that has arrived.
+func (f *fault) suspendAfterResponse() {
+	defer f.finish()
+	f.suspend("after")
+	if f.call.process.IsDead() {
+		f.missEffect(callerStopped)
+	}
+}
+
+// suspend blocks until the caller's leases have expired, and a successor has had the time to make the same call. when
+// is "before" or "after" the call.
+func (f *fault) suspend(when string) {
+	f.locked(func() { f.suspended[f.call.process]++ })
+	defer f.locked(func() { f.suspended[f.call.process]-- })
+
+	period := min(f.shot.Period, maxPeriod).Round(time.Second)
+	length := f.beyondLeases() + period
+	name := cmp.Or(f.call.holder.name, "a goroutine")
+	f.sim.Caption(f.hit("%s is suspended for %v %s %v", name, length, when, f.shot.Site))
+	if !f.call.HasLease {
+		f.lastFor(length)
+		return
+	}
+
+	expiry := time.Now()
+	if remaining := f.remainingTTLs(); len(remaining) > 0 {
+		expiry = expiry.Add(remaining[len(remaining)-1])
+	}
+	f.withoutRenewals(func() {
+		f.lastFor(length)
+		if f.shot.AwaitsStandby && f.lacksSuccessor(expiry) {
+			f.awaitStandby(expiry, period)
+		}
+	})
+}
+
+// awaitStandby prolongs a pause, because a standby may poll far less often than the leader writes.
+func (f *fault) awaitStandby(expiry time.Time, period time.Duration) {
+	for f.lacksSuccessor(expiry) && time.Since(expiry) < maxStandbyTime {
+		if !f.sleep(reactionTime) {
+			return
+		}
+	}
+	f.sleep(period + time.Second)
+	f.sim.RecordFault("the pause has lasted longer, to let another client act (long-outage allows that)")
+}
+
+// lacksSuccessor reports whether other live clients have written, and none of them has made a call since the expiry of
+// the caller's leases.
+func (f *fault) lacksSuccessor(expiry time.Time) (lacks bool) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	for _, x := range f.clients {
+		if x == f.call.client || x == f.call.holder || !x.hasWritten || x.process.IsDead() {
+			continue
+		}
+		if x.lastCall.After(expiry) {
+			return false
+		}
+		lacks = true
+	}
+	return lacks
+}

@@ -1,0 +1,153 @@
+package aim
+
+import (
+	"time"
+
+	"github.com/castaway-kv/castaway/etcdtest/faults"
+	"github.com/castaway-kv/castaway/etcdtest/internal/stall"
+	"github.com/castaway-kv/castaway/etcdtest/simserver"
+	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/kv/watch"
+	"github.com/castaway-kv/castaway/replica"
+)
+
+// idleWatcher is a watcher that has had no event yet.
+type idleWatcher struct {
+	site    Site
+	created time.Time
+}
+
+// maxIdleWatchers limits the work for each event, for a client that watches many keys.
+const maxIdleWatchers = 100
+
+// Watch must be called before a client creates a watcher. lines is a result of stall.WatchCallers.
+func (in *Injector) Watch(name string, lines string, span kv.Span) {
+	c := in.newCall(name, "watch", watcher, span.Key, stall.FramesOf(lines))
+	c.Site.Lines = lines
+	f := in.observe(c)
+	in.locked(func() {
+		if len(c.client.idleWatchers) < maxIdleWatchers {
+			c.client.idleWatchers[span] = idleWatcher{c.Site, time.Now()}
+		}
+	})
+
+	if f != nil {
+		f.strikeWatch(span)
+	}
+}
+
+// Event tells the injector that a client has received an event for a key. That sets Usage.EventDelay.
+func (in *Injector) Event(name, key string) {
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	if in.active.Err() != nil { // no gap can last until now
+		return
+	}
+
+	watchers := in.clientNamed(name).idleWatchers
+	for span, w := range watchers {
+		delay := time.Since(w.created)
+		if !span.Contains(key) || delay < commitTime { // such an early event may be older than the watcher
+			continue
+		}
+		if u := in.sites[w.site]; u != nil && delay <= maxPeriod {
+			u.EventDelay = max(u.EventDelay, delay)
+		}
+		delete(watchers, span)
+	}
+}
+
+// strikeWatch injects a fault of the watcher of a span that is about to be created.
+func (f *fault) strikeWatch(span kv.Span) {
+	whenHeld := func(kind simserver.CallKind, inject func(*simserver.HeldCall)) {
+		matches := func(c simserver.Call) bool {
+			r, hasEvents := c.Content.(watch.Response)
+			return c.Client == f.call.client.name && c.Kind == kind && (!hasEvents || span.Contains(r.Events[0].KV.Key))
+		}
+		if held := f.sim.Hold(f.active, matches, 0, 0); held != nil {
+			inject(held)
+		}
+	}
+
+	f.start(func() {
+		switch kind := f.shot.Kind; {
+		case kind == faults.WatchGap:
+			whenHeld(simserver.Watch, func(held *simserver.HeldCall) { f.delayCreation(held, span) })
+		case kind == faults.WatchLag:
+			whenHeld(simserver.Events, func(held *simserver.HeldCall) {
+				f.delayWatch(held, reactionTime)
+				held.Release(simserver.CallFault{IsLagging: true})
+			})
+		case kind != faults.Compaction:
+			f.strikeCluster()
+		case f.shot.IsVariant: // it is sure to miss an event, if one ever comes
+			whenHeld(simserver.Events, func(held *simserver.HeldCall) {
+				f.compactBehindWatch()
+				held.Release(simserver.CallFault{})
+			})
+		case f.sleep(time.Second):
+			f.compactBehindWatch()
+		}
+	})
+}
+
+// delayCreation holds back a new watcher of a span beyond the time at which it would have had its first event.
+func (f *fault) delayCreation(held *simserver.HeldCall, span kv.Span) {
+	var before kv.Revision
+	f.observeLeader(func(r *replica.Replica) { before = r.Store().Revision() })
+	f.delayWatch(held, max(reactionTime, f.shot.EventDelay.Round(time.Second)+time.Second))
+
+	hasMissedWrite := false
+	f.observeLeader(func(r *replica.Replica) { hasMissedWrite = hasChanged(r, span, before) })
+	if !hasMissedWrite {
+		f.missEffect(noWrite)
+	}
+	held.Release(simserver.CallFault{})
+}
+
+// hasChanged reports whether a replica has the history of a change in a span after some revision.
+func hasChanged(r *replica.Replica, span kv.Span, after kv.Revision) bool {
+	revisions, _ := r.Store().Events(max(after+1, r.Store().Compacted())) // only a compacted revision is an error
+	for _, events := range revisions {
+		for _, e := range events {
+			if span.Contains(e.KV.Key) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// delayWatch waits while the creation of a watcher is held, or its events.
+func (f *fault) delayWatch(held *simserver.HeldCall, length time.Duration) {
+	f.hit("%s's %v is %v late", held.Client, f.shot.Site, length)
+	f.sim.RecordFault(held.Text + " is delayed in the network")
+	f.lastFor(length)
+}
+
+func (f *fault) compactBehindWatch() {
+	f.hit("the store is compacted while %s's %v is disconnected", f.call.client.name, f.shot.Site)
+	f.expectCompaction()
+	f.partition([]*client{f.call.client}, func() {
+		f.sim.ExecAll("disconnect " + f.call.client.name)
+		f.lastFor(reactionTime / 2)
+		f.sim.ExecAll("pass-revisions; compact")
+	})
+}
+
+// expectCompaction counts f as having no effect until its client learns of a compaction.
+func (f *fault) expectCompaction() {
+	f.locked(func() {
+		f.noEffect = notCompacted
+		f.call.client.compaction = f
+	})
+}
+
+// Compacted tells the injector that a watch or a read of a client has failed because of a compaction.
+func (in *Injector) Compacted(name string) {
+	in.locked(func() {
+		if f := in.clientNamed(name).compaction; f != nil {
+			f.noEffect = ""
+		}
+	})
+}
