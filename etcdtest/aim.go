@@ -3,9 +3,9 @@ package etcdtest
 import (
 	"cmp"
 	"flag"
+	"fmt"
 	"math"
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
@@ -14,6 +14,7 @@ import (
 	"github.com/castaway-kv/castaway/etcdtest/faults"
 	"github.com/castaway-kv/castaway/etcdtest/inject"
 	"github.com/castaway-kv/castaway/etcdtest/internal/aim"
+	"github.com/castaway-kv/castaway/etcdtest/internal/outcome"
 	"github.com/castaway-kv/castaway/internal/english"
 	"github.com/castaway-kv/castaway/internal/seedtest"
 	"github.com/castaway-kv/castaway/internal/seedtest/gotest"
@@ -32,11 +33,14 @@ func init() {
 
 const defaultAimedRuns = 200
 
-// applyAimFlags lets the flags override the options AimedRuns and Only.
+// applyAimFlags lets the flags override the options AimedRuns, Only and Accept.
 func (s *settings) applyAimFlags() {
 	s.keepsSessions = !s.kinds.Has(faults.LeaseOutage)
 	if onlyFlag != nil {
 		s.only = onlyFlag
+	}
+	if _, isSingleSeed := gotest.SingleSeed(); isSingleSeed || onlyFlag != nil || !*isolateFlag {
+		s.accepted = nil
 	}
 	if s.only.AreAimed() { // no budget may cut off the run that has failed
 		s.aimedRuns = math.MaxInt
@@ -135,7 +139,7 @@ func (a *aimedSearch) runBatch(plans []aim.Plan) {
 	for i := range plans {
 		workers.Go(func() error {
 			if a.deadline.IsZero() || time.Now().Before(a.deadline) {
-				results[i] = a.runPlan(&plans[i])
+				results[i] = a.run(task{Plan: &plans[i]})
 			}
 			return nil
 		})
@@ -157,6 +161,8 @@ func (a *aimedSearch) runBatch(plans []aim.Plan) {
 			a.AddUntested(*x.task.Plan, x.Reason)
 		case x.Verdict == seedtest.Untested:
 			a.AddUntested(*x.task.Plan, x.Reason)
+		case a.tryToAccept(x):
+			a.AddAccepted(*x.task.Plan, len(x.Faults))
 		default:
 			a.failures = append(a.failures, x)
 		}
@@ -170,20 +176,16 @@ func (a *aimedSearch) noteWarning(x *result) {
 	}
 }
 
-// runPlan runs the test with some faults. A test that counts the periods of a job can fail just because WaitForFaults
-// has taken longer than usual, so such a failure counts only if an equally long run without faults does not have it.
-func (a *aimedSearch) runPlan(p *aim.Plan) *result {
-	x := a.run(task{Plan: p})
-	if x.Verdict == seedtest.Failed && a.HasWaitedLonger(x.aimed) && *isolateFlag {
-		if a.run(task{Plan: &aim.Plan{Wait: x.aimed.Waited}}).FailsLike(&x.Outcome) {
-			x.Verdict = seedtest.Untested
-			x.Reason = "the test also fails without faults if WaitForFaults takes longer"
-			if line := goLine.FindString(strings.Join(x.Signature, " ")); line != "" {
-				x.Reason += " (" + line + ")"
-			}
-		}
+// formatLongWait returns a line if x has failed only because its faults made WaitForFaults take longer, and otherwise "".
+func (a *aimedSearch) formatLongWait(x *result) string {
+	if len(x.Faults) == 0 || !a.HasWaitedLonger(x.aimed) {
+		return ""
 	}
-	return x
+	if control := a.runner.spawn(task{Plan: &aim.Plan{Wait: x.aimed.Waited}}, nil); !control.FailsLike(&x.Outcome) {
+		return ""
+	}
+	return fmt.Sprintf("It also fails without faults, if WaitForFaults takes as long (%v).\n",
+		x.aimed.Waited.Round(time.Second))
 }
 
 func (a *aimedSearch) hasFailed() bool { return a != nil && len(a.failures) > 0 }
@@ -201,7 +203,7 @@ func (a *aimedSearch) reportFailures() {
 	if len(groups) == 0 {
 		x := a.failures[0]
 		r.t.Errorf("etcdtest: there is no verdict: %s\n%s%sTo repeat it: %s",
-			x.Reason, x.output, seedtest.Unshrunk(x), r.commandFor(seedtest.Unshrunk(x)))
+			x.Reason, seedtest.Unshrunk(x), x.output, r.commandFor(seedtest.Unshrunk(x)))
 	}
 	for i, group := range groups {
 		if len(groups) > 1 {
@@ -251,13 +253,15 @@ func (r *runner) logPass(seeds string) {
 			gotest.Announce(r.t, "etcdtest: warning: "+a.warning)
 		}
 	}
-	if line := r.survivor.Load(); line != nil {
-		gotest.Announce(r.t, "etcdtest: warning: some runs passed only after a crashed process was told to stop, "+
-			"which also lets it clean up. Until then, it kept running at "+*line)
+	if r.longLease != "" && r.settings.kinds.Has(faults.LeaseOutage) && !isRegressionTest {
+		gotest.Announce(r.t, fmt.Sprintf("etcdtest: warning: the expiry of a lease of %s was not tested, because no "+
+			"fault outlasts a TTL of more than %v. Use a shorter one in this test.", r.longLease, outcome.MaxTTL))
 	}
 	if seeds != "" {
 		r.t.Log("etcdtest: " + seeds)
 	}
+	r.logAcceptances()
+	r.warnOfStaleAcceptances()
 }
 
 // filtersOf returns the option Only with which a test fails like x, or nil if none is found.

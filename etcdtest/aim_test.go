@@ -129,14 +129,18 @@ func givesUp(t *testing.T, cluster *etcdtest.Cluster) {
 	})
 }
 
-// worksElsewhere is correct, but does its work without etcd, so a crash does not stop that. until ends the work.
-func worksElsewhere(until func(*testing.T, *clientv3.Client) context.Context) test {
+const crashMayBeCause = "The simulated crash may be the cause: "
+
+// worksElsewhere is correct, but does its work without etcd. So a crash does not stop that, unless it touches a Lock.
+func worksElsewhere(touches bool) test {
 	return func(t *testing.T, cluster *etcdtest.Cluster) {
 		var work atomic.Int64
 		go cluster.Process(func(client *clientv3.Client) {
-			ctx := until(t, client)
 			go func() { _ = put(t, client) }()
-			for ; ctx.Err() == nil; time.Sleep(time.Second) {
+			for ; t.Context().Err() == nil; time.Sleep(time.Second) {
+				if touches {
+					cluster.Lock("work").Touch(0)
+				}
 				work.Add(1)
 			}
 		})
@@ -240,11 +244,13 @@ func init() {
 		"periodic": {test: periodicClaim, options: options{only(faults.LostResponse)}, fails: true, slow: true, want: []string{`no response to txn run/\*`}},
 		"periodic-fixed": {
 			test: periodicClaim, flags: []string{"-fixed"}, slow: true,
-			want: []string{"Never hit: get report .* only after the end", "warning: Not every run .*also fails without faults.*aim_test.go", `ok +NO +txn run/\*`},
+			options: options{etcdtest.Accept("the test counts periods", "too many runs")},
+			want:    []string{"Never hit: get report .* only after the end", `ok +known +txn run/\*`, "The aimed faults: .*long-outage"},
 		},
 		"gives-up": {
 			test: givesUp, fails: true, slow: true, readsStacks: true, options: options{etcdtest.Timeout(5 * time.Minute)},
-			want: []string{`given up\n +a goroutine waits at aim_test.go`, "long-outage: ", `Without\(faults.LongOutage\)`},
+			want:     []string{`given up\n +a goroutine waits at aim_test.go`, "long-outage: "},
+			unwanted: "also fails without faults",
 		},
 		"gives-up-on-purpose": {test: givesUp, options: options{etcdtest.Without(faults.LongOutage)}},
 		"second-fault": {
@@ -263,21 +269,17 @@ func init() {
 			want: []string{"17 aimed runs passed", `Never hit: get \* .*budget`, `\d+ aimed runs left`}, unwanted: "Never hit: put",
 		},
 
-		"works-during-session": {options: crashes, test: worksElsewhere(func(t *testing.T, client *clientv3.Client) context.Context {
-			s, _ := concurrency.NewSession(client, concurrency.WithTTL(15), concurrency.WithContext(t.Context()))
-			return s.Ctx()
-		})},
-		"works-for-ever": {
-			test:    worksElsewhere(func(t *testing.T, _ *clientv3.Client) context.Context { return t.Context() }),
-			options: crashes, fails: true, want: []string{noVerdict, `still running.* aim_test.go:\d+ .*Ctx\(\)`}, unwanted: "program fails",
+		"works-after-crash": {
+			test: worksElsewhere(false), options: crashes, fails: true, readsStacks: true,
+			want: []string{"program fails:\n.*two are working", crashMayBeCause + `.*kept running at aim_test.go:\d+`, "To keep it"},
 		},
-		"works-with-client": {options: crashes, test: worksElsewhere(func(_ *testing.T, c *clientv3.Client) context.Context { return c.Ctx() })},
+		"works-through-touch": {test: worksElsewhere(true), options: crashes},
 		"registers-twice": {
-			test: registersHandler(func(f func()) func() { return f }), options: crashes,
-			fails: true, want: []string{noVerdict + ".*global variables"}, unwanted: "program fails",
+			test: registersHandler(func(f func()) func() { return f }), options: crashes, fails: true,
+			want: []string{"program fails:\n.*panic: ", crashMayBeCause + ".*global variables"}, unwanted: "on purpose",
 		},
 		"keeps-a-flag": {
-			options: crashes, fails: true, want: []string{noVerdict + ".*global variable"}, unwanted: "program fails",
+			options: crashes, fails: true, readsStacks: true, want: []string{crashMayBeCause + `.*skipped .*defer isBusy.Store`},
 			test: func(t *testing.T, cluster *etcdtest.Cluster) {
 				var isBusy atomic.Bool
 				cluster.Process(func(client *clientv3.Client) {
@@ -287,6 +289,23 @@ func init() {
 					defer isBusy.Store(false)
 					_ = put(t, client)
 				})
+			},
+		},
+		"fails-after-its-crash": {
+			options: crashes, fails: true, want: []string{crashMayBeCause + ".*crashed process has failed the test"},
+			test: func(t *testing.T, cluster *etcdtest.Cluster) {
+				cluster.Process(func(client *clientv3.Client) {
+					watchdog := make(chan error, 1)
+					go func() {
+						select {
+						case <-watchdog:
+						case <-time.After(20 * time.Second):
+							t.Error("the put takes too long")
+						}
+					}()
+					watchdog <- put(t, client)
+				})
+				cluster.WaitForFaults()
 			},
 		},
 		"slow-standby":  {test: slowStandby(80 * time.Second), options: options{pausesWrites}, fails: true, want: []string{"overwritten"}},

@@ -45,8 +45,6 @@ type task struct {
 	ExpectsCrash bool
 	// Unwinds lets the goroutines of a crashed Process run their deferred calls.
 	Unwinds bool
-	// CancelsDead ends the sessions and the client's context of a crashed Process.
-	CancelsDead bool
 	// TracesOrigins records where each goroutine was started, which is slow.
 	TracesOrigins bool
 	// NoSeed makes Run return at once.
@@ -116,7 +114,7 @@ func (e ending) verdict() seedtest.Verdict {
 }
 
 // record is a message to the parent. The child writes it at once, because it may crash at any time. Each field that
-// is set replaces its earlier value, except that faults, steps and traces add up.
+// is set replaces its earlier value, except that faults, steps, traces and lines add up.
 type record struct {
 	Ending    ending          `json:",omitempty"`
 	Text      string          `json:",omitempty"`
@@ -128,6 +126,11 @@ type record struct {
 	Trace     *explore.Trace  `json:",omitempty"`
 	Aimed     *aim.Trace      `json:",omitempty"`
 	Imitation *imitation      `json:",omitempty"`
+	// FailureLine is a line of t.Error or t.Fatal, and LongLease is that of the Cluster.
+	FailureLine string  `json:",omitempty"`
+	LongLease   *string `json:",omitempty"`
+	// FailsLate is set if the test has failed after the ending was recorded.
+	FailsLate bool `json:",omitempty"`
 	// Frames has the lines that the steps of a failure may mention.
 	Frames []goruntime.Frame `json:",omitempty"`
 	// Stall says what has stopped virtual time.
@@ -159,6 +162,8 @@ type child struct {
 	// faultsEnd is when the last fault so far ends, or else when the seed began.
 	faultsEnd  atomic.Pointer[time.Time]
 	markFailed func()
+	// hasOuterFailed reports whether the test that has called Run has failed since that call.
+	hasOuterFailed func() bool
 	// finishing keeps abort from ending the process while the ending is being recorded.
 	finishing sync.Mutex
 	// ended is set once the ending is recorded, and returned once Run returns.
@@ -171,6 +176,12 @@ func runChild(t *testing.T, test func(*testing.T, *Cluster), s *settings) {
 	s.applyTask(c.task)
 	c.faultsEnd.Store(new(time.Now()))
 	seedRandomSources(t, c.Seed)
+
+	hadFailed := t.Failed()
+	c.hasOuterFailed = func() bool { return !hadFailed && t.Failed() }
+	if len(c.Schedules) == 0 {
+		goruntime.DivertFailures(t, c.sendFailureLine)
+	}
 
 	fmt.Print(beginMarker)
 	t.Run(gotest.SubtestName(c.Seed), func(t *testing.T) {
@@ -192,6 +203,9 @@ func runChild(t *testing.T, test func(*testing.T, *Cluster), s *settings) {
 		}
 	})
 	c.returned.Store(true)
+	if len(c.Schedules) == 0 && c.hasOuterFailed() { // for example in a goroutine, when the test's context ends
+		protocol.Write(record{FailsLate: true})
+	}
 	fmt.Print(endMarker)
 }
 
@@ -266,12 +280,19 @@ func (c *child) run(t *testing.T, test func(*testing.T, *Cluster), s *settings) 
 		Length:  c.RealTime / 2, // leaves time without faults, in which a hang shows
 		OnEvent: onEvent, OnFault: onFault,
 	})
+	cluster.imitation = &imitationLog{}
 	c.supervise(cluster)
 	c.startRecording(cluster)
-	cluster.imitation = &imitationLog{}
 	cluster.imitation.watchesSessions.Store(s.keepsSessions)
-	cluster.cancelsDead = c.CancelsDead
-	defer cluster.noteSurvivors() // before the end of the test's context stops them
+	cluster.expectsPanic = c.ExpectsCrash
+	defer func() {
+		if c.hasOuterFailed() { // a helper may have got the t of the wrong test
+			t.Fail()
+		}
+		if t.Failed() {
+			cluster.examineDead() // before the end of the test's context stops those goroutines
+		}
+	}()
 
 	ctx, cancel := context.WithCancel(context.Background())
 	t.Cleanup(func() { // after those of the test
@@ -282,7 +303,10 @@ func (c *child) run(t *testing.T, test func(*testing.T, *Cluster), s *settings) 
 	})
 	// In real time, runChild enforces the limit instead.
 	if c.RealTime == 0 {
-		go awaitHang(ctx, cluster, s.timeout, func(text string) { c.abort(hung, text) })
+		go awaitHang(ctx, cluster, s.timeout, func(text string) {
+			cluster.examineDead()
+			c.abort(hung, text)
+		})
 	}
 	callTest(t, test, cluster)
 }
@@ -348,7 +372,9 @@ func (c *child) finish(e ending, text string) (hasPassed bool) {
 	r := record{Ending: e, Text: text}
 	// There is no cluster if the seed ends while it is being started.
 	if cluster := c.cluster.Load(); cluster != nil {
-		r.Result, r.Aimed = new(cluster.result()), cluster.aimTrace()
+		r.Result = new(cluster.result())
+		r.Aimed = cluster.aimTrace()
+		r.LongLease = cluster.longLease.Load()
 		if r.Result.Verdict.IsFailure() {
 			r.Ending, r.Text = failed, r.Result.Reason
 			c.markFailed()

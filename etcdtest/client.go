@@ -27,6 +27,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/castaway-kv/castaway/etcdtest/internal/aim"
+	"github.com/castaway-kv/castaway/etcdtest/internal/outcome"
 	"github.com/castaway-kv/castaway/etcdtest/internal/process"
 	"github.com/castaway-kv/castaway/etcdtest/internal/stall"
 	"github.com/castaway-kv/castaway/etcdtest/internal/steps"
@@ -418,8 +419,13 @@ func (x *client) aimer() *aim.Injector {
 
 func (x *client) noteGrant(lease *pb.LeaseGrantResponse) {
 	x.cluster.imitation.expectRenewal(x, lease.ID, firstRenewalTimeout)
+
+	ttl := kv.TTL(lease.TTL).Duration()
+	if ttl > outcome.MaxTTL && x.name != simserver.Reliable {
+		x.cluster.longLease.CompareAndSwap(nil, new(fmt.Sprintf("%v (%s)", ttl, cmp.Or(stall.Caller(), "in clientv3"))))
+	}
 	if aimer := x.aimer(); aimer != nil {
-		aimer.Granted(x.name, kv.LeaseID(lease.ID), kv.TTL(lease.TTL).Duration())
+		aimer.Granted(x.name, kv.LeaseID(lease.ID), ttl)
 	}
 }
 

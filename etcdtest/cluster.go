@@ -33,9 +33,11 @@ type Cluster struct {
 	aimer *aim.Injector
 	// setupTimeout is how long the setup of users and clients waits for the end of a fault.
 	setupTimeout time.Duration
-	// imitation is nil unless this is a child process of Run. cancelsDead is task.CancelsDead.
-	imitation   *imitationLog
-	cancelsDead bool
+	// imitation is nil unless this is a child process of Run. expectsPanic is task.ExpectsCrash.
+	imitation    *imitationLog
+	expectsPanic bool
+	// longLease describes a lease that is too long for a fault to outlast.
+	longLease atomic.Pointer[string]
 	// seed determines the random faults, and the random choices of clients.
 	seed uint64
 	// domain is the end of the members' addresses within the process. inProcess is set if Endpoints returns those.

@@ -123,7 +123,7 @@ func (e *explorer) reportSchedule(name string, schedule explore.Schedule, first 
 	page := steps.Report{
 		Output: x.output + x.Reason, Steps: x.steps.Fold(),
 		Verdict: fmt.Sprintf("The program fails in %s, with %s from the default order:", name, deviations),
-		Command: e.commandFor(schedule), IsSchedule: true, Faults: note,
+		Command: e.commandFor(schedule), IsSchedule: true, Faults: x.formatExit() + note,
 	}
 	switch {
 	case x.Verdict != first.Verdict:

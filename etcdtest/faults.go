@@ -92,10 +92,12 @@ func (c *Cluster) Eventually(limit time.Duration, check func(context.Context) er
 			if c.sim != nil {
 				remaining, waiting = c.sim.FormatRemainingFault(), formatWaiting()
 			}
-			c.t.Fatalf("%v after the end of the faults%s: %v%s", limit, remaining, err, waiting)
+			c.t.Fatalf("%v %s%s: %v%s", limit, afterTheFaults, remaining, err, waiting)
 		}
 	}
 }
+
+const afterTheFaults = "after the end of the faults"
 
 // formatWaiting returns a line for each place where a goroutine of the program waits, each after a newline.
 func formatWaiting() (text string) {

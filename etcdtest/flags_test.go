@@ -2,7 +2,12 @@ package etcdtest_test
 
 import (
 	"flag"
+	"fmt"
+	"io/fs"
 	"math/rand"
+	"os"
+	"path"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -59,20 +64,26 @@ func TestShardsEqualOneRun(t *testing.T) {
 		t.Run("etcdtest", func(t *testing.T) {
 			etcdtest.Run(t, func(t *testing.T, cluster *etcdtest.Cluster) {
 				putWithoutFaults(t, cluster)
-				t.Log("result of", t.Name(), rand.Int63()) // the global source depends on the seed
-			})
+				// The global source depends on the seed. A run that passes prints no log, so the result goes to a file.
+				result := fmt.Sprint("result of ", path.Base(t.Name()), " ", rand.Int63())
+				if err := os.WriteFile(filepath.Join(os.TempDir(), result), nil, 0o600); err != nil {
+					t.Error(err)
+				}
+			}, etcdtest.AimedRuns(0))
 		})
 		return
 	}
 
 	results := func(shard string) []string {
 		child := gotest.Reexec(t.Name(), 5*time.Minute, "-all-runners", "-test.v", "-castaway.seeds=5")
-		child.Env = append(child.Env, "CASTAWAY_FIRST_SEED=20000000000", "CASTAWAY_SHARD="+shard)
+		dir := t.TempDir()
+		child.Env = append(child.Env, "CASTAWAY_FIRST_SEED=20000000000", "CASTAWAY_SHARD="+shard, "TMPDIR="+dir)
 		out, err := child.CombinedOutput()
 		if err != nil {
 			t.Fatalf("shard %s: %v\n%s", shard, err, out)
 		}
-		return regexp.MustCompile(`--- \w+: \S+/seed=\d+|result of .*`).FindAllString(string(out), -1)
+		files, _ := fs.Glob(os.DirFS(dir), "result of *") // the pattern is valid
+		return append(regexp.MustCompile(`--- \w+: \S+/seed=\d+`).FindAllString(string(out), -1), files...)
 	}
 
 	whole := results("0/1")

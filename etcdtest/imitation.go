@@ -1,6 +1,7 @@
 package etcdtest
 
 import (
+	"fmt"
 	"regexp"
 	"strings"
 	"sync"
@@ -9,11 +10,11 @@ import (
 
 	"github.com/castaway-kv/castaway/etcdtest/internal/process"
 	"github.com/castaway-kv/castaway/etcdtest/internal/stall"
-	"github.com/castaway-kv/castaway/internal/seedtest"
 )
 
 // A Process only imitates a real one: its goroutines and its global variables survive a crash, and a panic ends all
-// other processes too. This file keeps Run from blaming the program for that.
+// other processes too. Run can't know whether a failure is due to that. So the test fails anyway, and the report says
+// what was observed.
 
 // imitation is what a child knows about those limits in its run so far.
 type imitation struct {
@@ -23,8 +24,13 @@ type imitation struct {
 	FailedToStart bool
 	// LostSessions counts the sessions that are ending right now, although the test has turned faults.LeaseOutage off.
 	LostSessions int
-	// Survivors has the lines at which timers keep goroutines of crashed processes going, if the test has failed.
-	Survivors []string
+	// Survivors has the lines at which timers keep goroutines of crashed processes going, and SkippedDefers the calls
+	// that those processes have deferred and not run. Both are set only for a failure.
+	Survivors, SkippedDefers []string
+	// HasDeadFailed is set if a goroutine of a crashed process has failed the test.
+	HasDeadFailed bool
+	// DeadMutexWait has the lines that wait for a mutex of a crashed process, or is "".
+	DeadMutexWait string
 }
 
 // imitationLog sends each change to the parent at once, because a panic may follow. A nil log does nothing.
@@ -84,64 +90,68 @@ func (l *imitationLog) noteLostSession() {
 	}
 }
 
-// noteSurvivors sets imitation.Survivors. They can't have touched a Lock, so its violation does not count.
-func (c *Cluster) noteSurvivors() {
-	if c.t.Failed() && c.hasDeadProcess() {
-		c.imitation.update(func(i *imitation) { i.Survivors = stall.TimerLoops(process.DeadGoroutines()) })
-	}
-}
-
-// spawnWithoutSurvivors repeats a run that has failed while goroutines of a crashed process were still at work. It
-// tells them to stop. That is not the default, because they may then clean up or panic, which a dead process does not.
-func (r *runner) spawnWithoutSurvivors(x *result, only seedtest.Selection) *result {
-	t := x.task
-	t.CancelsDead = true
-	again := r.spawn(t, only)
-	switch {
-	case again.Verdict == seedtest.Passed:
-		r.survivor.Store(&x.imitation.Survivors[0])
-		return again
-	case again.FailsLike(&x.Outcome) && len(again.imitation.Survivors) == 0:
-		return x
+// examineDead sets imitation.Survivors and SkippedDefers.
+func (c *Cluster) examineDead() {
+	if c.imitation == nil || !c.hasDeadProcess() {
+		return
 	}
 
-	x.Verdict = seedtest.Undecided
-	x.Reason = "the test has failed, but a goroutine of a crashed process was still running, " +
-		"because Go can't kill it: " + x.imitation.Survivors[0] +
-		". Let it end with the session, or with Ctx() of the client from Process. " +
-		"If your check can't depend on that goroutine, the failure is real"
-	return x
-}
-
-// excuseDeferredCalls changes the verdict of a run that passes if crashed processes run their deferred calls. Those
-// can't reach the cluster, so they have probably reset memory that a real crash would have erased.
-func (r *runner) excuseDeferredCalls(x *result, only seedtest.Selection) {
-	t := x.task
-	t.Unwinds = true
-	if r.spawn(t, only).Verdict == seedtest.Passed {
-		x.Verdict = seedtest.Undecided
-		x.Reason = "the test has failed, but passes if a crashed process runs its deferred calls. Do they reset a " +
-			"global variable? Those survive the restart of a Process, so create the program's state inside its " +
-			"function. If they clean up something durable, such as a file, the failure is real"
-	}
+	dead := process.DeadGoroutines()
+	c.imitation.update(func(i *imitation) {
+		i.Survivors = stall.TimerLoops(dead)
+		i.SkippedDefers = stall.PendingDefers(dead)
+	})
 }
 
 // secondRegistration matches the panics of net/http, flag, expvar, database/sql and Prometheus, and their like.
 var secondRegistration = regexp.MustCompile(`conflicts with pattern|multiple registrations|flag redefined|` +
 	`Reuse of exported|called twice|duplicate metrics collector|already registered|address already in use`)
 
-// excuseCrash changes the verdict of a run that has panicked or exited for a reason that is not the program's fault.
-func (x *result) excuseCrash() {
-	message, _, _ := strings.Cut(x.text, "\n"+exitHint)
+// hasFailedToRestart reports whether a Process has panicked or exited in a second start-up, before it could depend on etcd.
+func (x *result) hasFailedToRestart() bool {
+	i := x.imitation
+	return x.ending == crashed && i.HasRestarted && (i.FailedToStart || secondRegistration.MatchString(x.text))
+}
+
+// formatImitation returns a line that says how the imitation of a crash may have caused the failure of x, and what to do
+// then. It returns "" if nothing points to that.
+func (x *result) formatImitation() string {
+	const keepStateInside = "create the state that it changes inside Process"
+	var observation, remedy string
 	switch i := x.imitation; {
-	case i.HasRestarted && (i.FailedToStart || secondRegistration.MatchString(message)):
-		x.Verdict = seedtest.Undecided
-		x.Reason = "a Process could not start again, perhaps because global variables survive its restart. Register " +
-			"handlers, flags and metrics before Process or with a sync.Once, or pass " +
-			"etcdtest.Without(faults.ProgramCrash). If the cause is in etcd or in a file, the failure is real.\n" +
-			message
-	case i.LostSessions > 0 && x.isDeliberate:
-		x.Verdict = seedtest.Untested
-		x.Reason = "the program panicked or exited when it lost a session, which the test excludes with lease-outage"
+	case x.hasFailedToRestart():
+		observation = "a Process did not start again, and global variables survive its restart"
+		remedy = "register handlers, flags and metrics before Process, or with a sync.Once"
+	case i.DeadMutexWait != "":
+		observation = "a goroutine waits at " + i.DeadMutexWait + " for a mutex that a crashed process holds"
+		remedy = "create the mutex inside Process, or unlock it with defer"
+	case i.HasDeadFailed:
+		observation = "a goroutine of a crashed process has failed the test"
+		remedy = "check from outside Process, and only its latest instance"
+	case len(i.Survivors) > 0:
+		observation = "a goroutine of a crashed process kept running at " + formatFew(i.Survivors)
+		remedy = keepStateInside
+	case len(i.SkippedDefers) > 0:
+		observation = "memory outside Process survives it, but it skipped " + formatFew(i.SkippedDefers)
+		remedy = keepStateInside
+	default:
+		return ""
 	}
+	return "The simulated crash may be the cause: " + observation + ". If that matters, " + remedy +
+		", or accept the finding.\n"
+}
+
+// formatFew lists the first places of a program.
+func formatFew(places []string) string {
+	const maxListed = 2
+	if len(places) > maxListed {
+		return fmt.Sprintf("%s and %d more", strings.Join(places[:maxListed], ", "), len(places)-maxListed)
+	}
+	return strings.Join(places, " and ")
+}
+
+// isExcludedExit reports whether the only failure of x is a deliberate panic or exit at the loss of a session, which the
+// test has excluded by turning faults.LeaseOutage off.
+func (x *result) isExcludedExit() bool {
+	return x.isDeliberate && x.imitation.LostSessions > 0 && x.failure == nil && len(x.messages) == 0
 }

@@ -15,7 +15,11 @@ import (
 func (c *child) examineMutexes(r *record) {
 	hasFailed := r.Ending.verdict().IsFailure()
 	behindDead, deadlock := stall.MutexWaits(isBlockedByDead), stall.MutexWaits(isDeadlocked)
+	isSchedule := len(c.Schedules) > 0
 	switch {
+	case behindDead != "" && !isSchedule && hasFailed && (c.Unwinds || r.Ending == failed):
+		// A rerun must not replace the failure.
+		c.cluster.Load().imitation.update(func(i *imitation) { i.DeadMutexWait = behindDead })
 	case behindDead != "" && !c.Unwinds:
 		r.Ending = stalledByDead
 	case behindDead != "" && hasFailed: // a real crash would have reset the mutex
@@ -30,7 +34,7 @@ func (c *child) examineMutexes(r *record) {
 			return
 		}
 		r.Result.Warning = "a goroutine still waits for a mutex, perhaps in a deadlock, at " + lines
-		if hasFailed {
+		if hasFailed && isSchedule {
 			fmt.Println(r.Result.Warning)
 		}
 	}

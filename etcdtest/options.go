@@ -30,6 +30,7 @@ type settings struct {
 	// aimedRuns and only are the options of those names. plan, unless it is nil, replaces a run's random faults.
 	aimedRuns int
 	only      aim.Filters
+	accepted  []*acceptance
 	// keepsSessions is set if the test itself has turned faults.LeaseOutage off, and not just Only.
 	keepsSessions bool
 	plan          *aim.Plan
@@ -104,11 +105,11 @@ func AimedRuns(n int) Option {
 	}
 }
 
-// Fault describes faults for [Only]. It has no lines, keys or times, so that it survives changes to the program.
+// Fault describes faults for [Only] and [Accept]. It has no lines, keys or times, so that it survives changes to the program.
 type Fault struct {
 	Kind faults.Kind
 	// At is "read", "write", "watch", "renewal" (of a lease), "touch" (of a [Lock]) or "call" (any other request). If
-	// it is "", the seeds inject faults of this kind at random.
+	// it is "" for Only, the seeds inject faults of this kind at random.
 	At string
 	// In is a function or method on the caller's stack, without its package or receiver, or "" for any. For a renewal,
 	// that is the stack that has granted the lease.

@@ -185,6 +185,10 @@ func init() {
 
 	delete(subjects, "ordinary-mutex-left-locked") // seeds share no process
 
+	neverUnlocks := subjects["ordinary-dead-holder-never-unlocks"]
+	neverUnlocks.want = []string{"program fails", crashMayBeCause + `.*ordinary_test.go:\d+ .* that a crashed process holds`}
+	subjects["ordinary-dead-holder-never-unlocks"] = neverUnlocks
+
 	subjects["one-seed-after-rebuild"] = subject{
 		rebuilds: true, flags: []string{"-test.run=TestSubject/one-seed-after-rebuild/^seed=1$"},
 		test: subjects["fails-in-real-time"].test, fails: true, want: []string{"seed 1:\n.*is wrong"},

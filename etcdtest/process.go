@@ -8,6 +8,7 @@ import (
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 
+	"github.com/castaway-kv/castaway/etcdtest/faults"
 	"github.com/castaway-kv/castaway/etcdtest/internal/process"
 	"github.com/castaway-kv/castaway/etcdtest/internal/stall"
 	"github.com/castaway-kv/castaway/internal/goruntime"
@@ -26,16 +27,16 @@ import (
 // Go can't kill a goroutine, so a simulated crash differs from a real one:
 //   - A crashed goroutine keeps running until its next request or [Lock.Touch], and memory is not reset. So create the
 //     program's state inside main, never assert on the memory of an instance that crashed, and turn off watchdogs.
-//   - If the test fails while timers keep such goroutines going, [Run] repeats it, and ends their sessions and the Ctx
-//     of their client. If that does not stop them, there is no verdict.
+//     If a fake outside main stands for a file or a device, let it call Touch before each change.
 //   - Crashed goroutines do run their deferred calls in three cases: under Run or Explore if one of them holds a mutex
 //     that another goroutine needs, in real time, and when a cluster from New stops.
 //   - Functions passed to time.AfterFunc, context.AfterFunc, pprof.Do or a nested Process survive the crash. They can't
 //     use the clients of the crashed process, but they can still call Touch or create a client.
 //   - A client that was created outside main keeps its watches and sessions.
+//
+// A test that fails because of these differences still fails. Its report says what [Run] has observed of them.
 func (c *Cluster) Process(main func(*clientv3.Client)) {
 	config := process.Config{TestEnd: c.t.Context().Done(), Unwind: c.deadProcesses.Done(), OnReuse: c.onReuse}
-	config.EndsSessions = c.cancelsDead
 	for hasCrashed := true; hasCrashed && c.t.Context().Err() == nil; {
 		p := process.New(config)
 		c.mu.Lock()
@@ -44,6 +45,9 @@ func (c *Cluster) Process(main func(*clientv3.Client)) {
 
 		hasCrashed = p.Run(func() { c.runMain(p, main) })
 		c.imitation.update(func(i *imitation) { i.HasRestarted = i.HasRestarted || hasCrashed })
+		if hasCrashed && c.expectsPanic { // there will be no later chance
+			c.examineDead()
+		}
 		if hasCrashed && goruntime.HasDurableMutexes() && c.abort != nil {
 			c.watchDeadOnce.Do(func() { go c.watchDeadHolders() })
 		}
@@ -51,14 +55,9 @@ func (c *Cluster) Process(main func(*clientv3.Client)) {
 }
 
 func (c *Cluster) runMain(p *process.Process, main func(*clientv3.Client)) {
-	config := c.Config()
-	if c.cancelsDead {
-		config.Context = p.Context()
-	}
-
 	hasReturned := false
 	defer c.imitation.update(func(i *imitation) { i.FailedToStart = !hasReturned && !p.HasConnected() })
-	main(c.connect(config))
+	main(c.connect(c.Config()))
 	hasReturned = true
 }
 
@@ -92,10 +91,18 @@ func (c *Cluster) Exit() {
 	runtime.Goexit()
 }
 
-// exitHint is for a test whose program may have ended the real process on purpose.
-const exitHint = "If the program does that on purpose, run it in cluster.Process, " +
-	"and let it call cluster.Exit instead.\n" +
-	"If a library does it when it loses its lease, pass etcdtest.Without(faults.LeaseOutage)."
+// formatExit returns advice if the program has ended the real process by itself, and otherwise "".
+func (x *result) formatExit() string {
+	if !x.isDeliberate || x.hasFailedToRestart() {
+		return ""
+	}
+
+	text := "If the program ends itself on purpose, run it in cluster.Process, and let it call cluster.Exit instead.\n"
+	if x.hasFault(faults.LeaseOutage) {
+		text += "If a library does that when it loses its lease, pass etcdtest.Without(faults.LeaseOutage).\n"
+	}
+	return text
+}
 
 // onReuse ends a test in which a client has outlived its process.
 func (c *Cluster) onReuse() {

@@ -25,10 +25,6 @@ func (r *runner) searchWithRebuild(search func()) {
 		}
 	}
 
-	if r.suite != nil {
-		defer r.reportUnrepeated(r.suite.Conclude())
-	}
-
 	r.mayRebuild = false
 	program, err := r.rebuild()
 	if err != nil {

@@ -8,7 +8,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/castaway-kv/castaway/etcdtest/faults"
 	"github.com/castaway-kv/castaway/etcdtest/inject"
 	"github.com/castaway-kv/castaway/etcdtest/internal/steppage"
 	"github.com/castaway-kv/castaway/etcdtest/internal/steps"
@@ -88,15 +87,30 @@ func (r *runner) reportFailures(c seedtest.Conclusion[*result]) {
 	}
 }
 
-// reportUnrepeated reports a failure from before a rebuild, unless the seeds after that have had one too. There may
-// have been no time for them.
-func (r *runner) reportUnrepeated(before seedtest.Conclusion[*result]) {
-	x := before.Cause
-	if before.Verdict.IsFailure() && !r.suite.Conclude().Verdict.IsFailure() {
-		report := x.Report(x.output, seedtest.Unshrunk(x).String())
-		report.Steps, report.Command = x.recordedSteps(), gotest.Command(r.t.Name(), gotest.SeedFlag(x.Seed))
-		r.print(publish(r.t, report, x.scenario))
+// reportUnrepeated reports a failure that the seeds don't have: one from before a rebuild, or of a rerun.
+func (r *runner) reportUnrepeated(x *result) {
+	r.t.Fail()
+	report := x.report(seedtest.Unshrunk(x).String())
+	flags := []string{gotest.SeedFlag(x.Seed)}
+	if x.only != nil {
+		flags = append(flags, gotest.FaultsFlag(x.only))
 	}
+	report.Command = gotest.Command(r.t.Name(), flags...)
+	r.print(publish(r.t, report, x.scenario))
+}
+
+// report returns the parts of a report that need no reruns, given what shrinking has found.
+func (x *result) report(shrinking string) steps.Report {
+	report := x.Report("", shrinking)
+	report.Output = x.formatFailures()
+	report.Log = x.output
+	report.Steps = x.recordedSteps()
+
+	if x.Warning != "" {
+		report.Faults += english.Capitalize(x.Warning) + ".\n"
+	}
+	report.Faults += x.formatImitation() + x.formatExit()
+	return report
 }
 
 const otherKindsHeading = "It also fails with other kinds of faults:\n"
@@ -174,18 +188,16 @@ func (r *runner) reportFailure(group []*result, limit time.Duration) *seedtest.S
 		x.scenario = r.scenarioBeforeCrash(x)
 	}
 
-	report := x.Report(x.output, shrunk.String()+divergence)
-	report.Steps, report.Command = x.recordedSteps(), r.commandFor(shrunk)
+	report := x.report(shrunk.String() + divergence)
+	report.Command = r.commandFor(shrunk)
+	report.Acceptance = r.acceptanceCode(x, group)
 	report.Quotes = r.quoteSource(x, report.Steps)
 	if x.task.Plan != nil {
 		report.Verdict = "The program fails:"
 		if x.Verdict != seedtest.Failed {
 			report.Verdict = "This run says nothing about the program:"
 		}
-	}
-	if slices.ContainsFunc(x.Faults, func(f seedtest.Fault) bool { return f.Kind == string(faults.LongOutage) }) {
-		report.Faults += "If it is meant to give up that soon, call cluster.Exit, " +
-			"or pass etcdtest.Without(faults.LongOutage).\n"
+		report.Faults += r.aimed.formatLongWait(x)
 	}
 	if r.settings.only == nil || onlyFlag != nil {
 		report.Regression = r.filtersOf(x).Code()
@@ -205,7 +217,7 @@ func (r *runner) commandFor(shrunk *seedtest.Shrunk[*result]) string {
 		return r.repeatCommand()
 	case x.task.Plan != nil:
 		return r.repeatCommand("-castaway.only=" + r.aimed.FiltersOf(x.task.Plan, x.Selection()).String())
-	case len(x.Faults) < len(shrunk.Original.Faults):
+	case len(x.Faults) < len(shrunk.Original.Faults) || shrunk.Original.only != nil:
 		return r.repeatCommand(gotest.SeedFlag(x.Seed), gotest.FaultsFlag(x.Selection()))
 	default:
 		return r.repeatCommand(gotest.SeedFlag(x.Seed))
@@ -221,10 +233,10 @@ func publish(t testing.TB, report steps.Report, run string) string {
 	}
 	text += "To repeat it: " + report.Command + "\n"
 	if report.Regression != "" {
-		text += "To keep it as a test:\n"
+		text += "To keep it as a test:\n" + steps.Indent(report.Regression)
 	}
-	for line := range strings.Lines(report.Regression) {
-		text += "    " + line
+	if report.Acceptance != "" {
+		text += "To accept it as a known finding, pass this option:\n" + steps.Indent(report.Acceptance)
 	}
 	return text
 }

@@ -2,7 +2,6 @@ package etcdtest
 
 import (
 	"flag"
-	"fmt"
 	"runtime"
 	"slices"
 	"sync"
@@ -34,7 +33,7 @@ var (
 // A run fails if test fails, panics or hangs. The test counts as hanging if it exceeds the [Timeout], or computes for
 // five seconds without waiting. After the first failure, Run starts further runs for at most 30 seconds. For each
 // distinct failure, it reports the few faults that suffice to cause it, the command that repeats it, and the option
-// [Only] that keeps it as a regression test.
+// [Only] that keeps it as a regression test. A run that has failed always fails the test, unless [Accept] describes it.
 //
 // Run also fails if no run tested anything. A seed tests nothing in these cases:
 //   - The test function skipped it, or sent no request.
@@ -66,6 +65,10 @@ func Run(t *testing.T, test func(t *testing.T, cluster *Cluster), options ...Opt
 	switch {
 	case r.aimed.hasFailed():
 		r.aimed.reportFailures()
+	case r.suite != nil && r.suite.Conclude().Verdict.IsFailure():
+		r.reportFailures(r.suite.Conclude())
+	case r.unacceptedFailure() != nil:
+		r.reportUnrepeated(r.unacceptedFailure())
 	case s.only.AreAimed():
 		r.concludeWithoutSeeds()
 	default:
@@ -85,6 +88,12 @@ func (r *runner) aimAndRunSeeds() {
 		r.runIsolated()
 	}
 	r.mayRebuild = false // the reruns for a report keep this build
+
+	if r.suite != nil && !r.needsRebuild.Load() {
+		inject.WarnOfStorm(r.suite.Conclude().Tested, r.furtherTime(), func(x *result, only seedtest.Selection) *result {
+			return r.runSeed(x.task, only)
+		})
+	}
 }
 
 func (r *runner) concludeWithoutSeeds() {
@@ -99,19 +108,15 @@ func (r *runner) concludeWithoutSeeds() {
 
 func (r *runner) concludeWithSeeds() {
 	r.t.Helper()
-	if *isolateFlag {
-		inject.WarnOfStorm(r.suite.Conclude().Tested, r.furtherTime(), r.rerun)
-		if c := r.suite.Conclude(); c.Verdict.IsFailure() {
-			r.reportFailures(c)
-			return
-		}
-	}
 	if !*isolateFlag || r.needsSameProcess(r.suite.Results()) {
 		r.runInThisProcess()
 	}
 
-	if r.aimed.hasTested() && r.seedsHadNoFaults() {
+	if r.aimed.hasTested() && r.allSeeds(endedBeforeFaults) {
 		r.logPass("the seeds add nothing, because the program ends before their first fault.")
+	} else if r.aimed.hasTested() && r.allSeeds(func(x *result) bool { return x.isAccepted || endedBeforeFaults(x) }) {
+		gotest.Announce(r.t, "etcdtest: warning: no seed was tested, because "+acceptedSeedReason)
+		r.logPass("")
 	} else if c := gotest.Conclude(r.t, "etcdtest", r.suite); c.Verdict == seedtest.Passed && !r.t.Failed() {
 		r.logPass(inject.FormatPass(c.Tested))
 	} else if !r.t.Failed() { // go test -run has excluded the seeds
@@ -119,12 +124,15 @@ func (r *runner) concludeWithSeeds() {
 	}
 }
 
-// seedsHadNoFaults reports whether all seeds have passed, but only because they were too short.
-func (r *runner) seedsHadNoFaults() bool {
-	saysMore := func(x *result) bool {
-		return x.Verdict != seedtest.Passed || !x.EndedBeforeFaults || len(x.Missed) > 0
-	}
-	return len(r.suite.Results()) > 0 && !slices.ContainsFunc(r.suite.Results(), saysMore)
+// allSeeds reports whether there are seeds, and all of them match.
+func (r *runner) allSeeds(matches func(*result) bool) bool {
+	results := r.suite.Results()
+	return len(results) > 0 && !slices.ContainsFunc(results, func(x *result) bool { return !matches(x) })
+}
+
+// endedBeforeFaults reports whether a seed has passed, but only because it was too short.
+func endedBeforeFaults(x *result) bool {
+	return x.Verdict == seedtest.Passed && x.EndedBeforeFaults && len(x.Missed) == 0
 }
 
 // runner is the state of one call of Run in the parent process.
@@ -140,8 +148,6 @@ type runner struct {
 	// aimed is nil if no faults are aimed, and suite until the seeds begin.
 	aimed *aimedSearch
 	suite *seedtest.Suite[*result]
-	// survivor, unless it is nil, is a line of imitation.Survivors in a run that has passed only without them.
-	survivor atomic.Pointer[string]
 
 	// program is the rebuilt test binary, or "". mayRebuild is set until that has been tried; see searchWithRebuild.
 	program      string
@@ -154,6 +160,9 @@ type runner struct {
 	finished, stalls int
 	// firstFailure is when the first seed has failed.
 	firstFailure time.Time
+	// failedRuns has all child processes that have failed, and longLease is the first result.longLease of a pass.
+	failedRuns []*result
+	longLease  string
 }
 
 // serveParent reports whether this is a child process. It does its task in one call of Run or Explore, and skips all
@@ -208,7 +217,7 @@ func (r *runner) runIsolated() {
 		x := newResult(task{Seed: seed})
 		x.ending = stalled
 		if r.suite.Count == 0 || !r.alwaysStalls() {
-			x = r.spawn(x.task, nil)
+			x = r.runSeed(x.task, nil)
 		}
 		if r.stopsForRebuild(x) {
 			r.suite.Stop()
@@ -289,7 +298,7 @@ func (r *runner) runInRealTime(seeds []*result) {
 			isCanceled := old.Seed >= r.suite.End() // a lower seed has failed
 			if !isCanceled && remaining >= needed && r.fitsBefore(r.realTimeEnd) {
 				r.t.Run(gotest.SubtestName(old.Seed)+"/real-time", func(t *testing.T) {
-					r.endSubtest(t, r.spawn(task{Seed: old.Seed, RealTime: remaining}, nil))
+					r.endSubtest(t, r.runSeed(task{Seed: old.Seed, RealTime: remaining}, nil))
 				})
 			}
 			return nil
@@ -343,8 +352,6 @@ func (r *runner) endSubtest(t *testing.T, x *result) {
 	}
 	if x.ending == cutOff {
 		r.print(x.output) // it may have failed in its last instant
-	} else if testing.Verbose() {
-		fmt.Fprint(t.Output(), x.output) //nolint:errcheck // a log
 	}
 	if x.Verdict != seedtest.Passed {
 		t.SkipNow()

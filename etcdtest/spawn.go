@@ -29,8 +29,16 @@ type result struct {
 	inject.Result
 	task   task
 	ending ending
-	// text explains the ending, unless the test's own output does.
+	// only is the selection of faults that the run was given, or nil for all.
+	only seedtest.Selection
+	// text explains the ending, unless the test's own messages do.
 	text string
+	// messages has those of t.Error and t.Fatal. Under Explore, they are in the output instead.
+	messages []string
+	// isAccepted is set if the run has failed in a way that the test accepts.
+	isAccepted bool
+	// longLease describes a lease that was too long to test, or is "".
+	longLease string
 	// scenario is "" if the run was not saved.
 	scenario string
 	// traces are those of the schedules that have passed, and steps those that the child has sent one by one.
@@ -41,8 +49,8 @@ type result struct {
 	schedule       explore.Schedule
 	scheduleNumber int
 	failedTrace    explore.Trace
-	// output is what the seed, or the last schedule, has printed and logged. outsideOutput is what the process has
-	// printed besides.
+	// output is what the last schedule has printed and logged, or what the seed has until its failure. outsideOutput is
+	// what the process has printed besides.
 	output, outsideOutput string
 	// failsAroundRun is set if the seed has not failed, but the test in the child has, or has not called Run.
 	failsAroundRun bool
@@ -69,6 +77,7 @@ func newResult(t task) *result {
 func (r *runner) spawn(t task, only seedtest.Selection) *result {
 	t.Call = r.call
 	x := newResult(t)
+	x.only = only
 
 	ctx, cancel := r.childContext()
 	defer cancel()
@@ -82,7 +91,9 @@ func (r *runner) spawn(t task, only seedtest.Selection) *result {
 	}
 
 	numBegun := x.addRecords(exit.Records)
-	if x.ending == stalledByDead {
+	x.messages = r.splitMessages(failureLines(exit.Records))
+	hasFailed := len(x.messages) > 0 || x.failure != nil
+	if x.ending == stalledByDead && !hasFailed {
 		return r.spawnUnwinding(t, only)
 	}
 
@@ -91,19 +102,19 @@ func (r *runner) spawn(t task, only seedtest.Selection) *result {
 	} else {
 		x.interpret(exit.Output, exit.State)
 	}
+	if hasFailed && !x.ending.verdict().IsFailure() { // what happens after a failure must not hide it
+		x.ending, x.text = failed, cmp.Or(x.failure, &earlyFailure{}).Text
+	}
 	if x.ending != completed && x.Verdict != seedtest.Bug { // the output explains more than the child could
 		x.Verdict, x.Reason = x.ending.verdict(), x.text
 		x.Signature = append(x.Signature, string(x.ending))
 	}
-	switch {
-	case x.ending == crashed:
-		x.excuseCrash()
-	case x.Verdict != seedtest.Failed || t.CancelsDead:
-	case len(x.imitation.Survivors) > 0:
-		return r.spawnWithoutSurvivors(x, only)
-	case x.imitation.HasRestarted && !t.Unwinds && !t.Describe && t.RealTime == 0:
-		r.excuseDeferredCalls(x, only)
+	if x.isExcludedExit() {
+		x.Verdict = seedtest.Untested
+		x.Reason = "the program panicked or exited when it lost a session, which the test excludes with lease-outage"
 	}
+	r.noteRun(x)
+
 	if x.Verdict == seedtest.Passed && !t.Describe {
 		x.steps = nil // a suite can have many seeds
 	}
@@ -111,6 +122,15 @@ func (r *runner) spawn(t task, only seedtest.Selection) *result {
 		x.traces, x.failedTrace = x.traces[:last], x.traces[last]
 	}
 	return x
+}
+
+// failureLines joins the lines of t.Error and t.Fatal that a child has sent.
+func failureLines(records []record) string {
+	var lines strings.Builder
+	for _, r := range records {
+		lines.WriteString(r.FailureLine)
+	}
+	return lines.String()
 }
 
 // spawnUnwinding repeats a task in which a dead process may have held a mutex. That also runs the deferred calls in
@@ -171,6 +191,10 @@ func (x *result) addRecords(records []record) (numBegun int) {
 		if r.Ending == crashed {
 			numBegun++
 		}
+		if r.FailsLate && !x.ending.verdict().IsFailure() {
+			x.ending, x.text = failed, ""
+		}
+		x.longLease = *cmp.Or(r.LongLease, &x.longLease)
 		x.failure = cmp.Or(r.Failure, x.failure)
 		x.scenario = cmp.Or(r.Scenario, x.scenario)
 		x.aimed, x.imitation = cmp.Or(r.Aimed, x.aimed), *cmp.Or(r.Imitation, &x.imitation)
@@ -215,6 +239,8 @@ func (x *result) interpret(output string, state *os.ProcessState) {
 	inside = inside[max(strings.LastIndex(inside, scheduleMarker), 0):]
 	x.outsideOutput = cleanOutput(before + after)
 
+	isSeed := len(x.task.Schedules) == 0
+	untilFailure, _, _ := strings.Cut(inside, failedMarker)
 	lastPanic, panicked := goruntime.LastPanic(inside)
 	switch {
 	case x.ending == unreached:
@@ -225,14 +251,24 @@ func (x *result) interpret(output string, state *os.ProcessState) {
 		x.interpretPanic(lastPanic)
 		inside = goruntime.BeforePanic(inside)
 	case !ended:
-		x.ending, x.text = crashed, fmt.Sprintf("the process exited during the test (%v)\n%s", state, exitHint)
+		x.ending, x.text = crashed, fmt.Sprintf("the process exited during the test (%v)", state)
+		if last := lastLine(cleanOutput(inside)); isSeed && last != "" { // probably that of log.Fatal
+			x.text += " after: " + last
+		}
 		x.isDeliberate = true
+	case isSeed && goruntime.HasRace(inside): // package testing may have added a message without the details
+		x.ending, x.text = failed, dataRace+"\n"+goruntime.RaceReport(inside)
+		x.messages = slices.DeleteFunc(x.messages, func(m string) bool { return strings.HasPrefix(m, "testing.go:") })
 	case !x.ending.verdict().IsFailure() && goruntime.HasRace(inside):
-		x.ending, x.text = failed, "the race detector found a data race"
-	case x.ending == failed && x.text == "":
+		x.ending, x.text = failed, dataRace
+	case x.ending == failed && x.text == "" && len(x.messages) > 0:
 		// The test has failed by itself. The signature lets shrinking recognize the same failure.
-		untilFailure, _, _ := strings.Cut(inside, failedMarker)
+		x.Signature = goLine.FindAllString(x.messages[0], 1)
+	case x.ending == failed && x.text == "":
 		x.Signature = failurePlaces(untilFailure)
+		if isSeed {
+			x.messages = []string{describeSilentFailure(untilFailure)}
+		}
 	case x.ending == stuck && x.stall.Loop != "":
 		x.Signature = []string{x.stall.Loop}
 	case x.ending.verdict().IsFailure():
@@ -240,8 +276,14 @@ func (x *result) interpret(output string, state *os.ProcessState) {
 	default:
 		x.failsAroundRun = !state.Success() && state.ExitCode() != abortStatus
 	}
+
+	if isSeed {
+		inside, _, _ = strings.Cut(inside, failedMarker)
+	}
 	x.output = cleanOutput(inside)
 }
+
+const dataRace = "the race detector found a data race"
 
 // failurePlaces returns the lines that may have failed a test, given its output until just after that. Messages of
 // t.Error look like those of t.Log, and some of those may follow. So it returns the line of the last message, and of
@@ -295,9 +337,7 @@ func (x *result) interpretPanic(p goruntime.Panic) {
 			x.text += "\n    at " + f.String()
 		}
 	}
-	if x.ending == crashed && !p.IsFromRuntime {
-		x.text, x.isDeliberate = x.text+"\n"+exitHint, true
-	}
+	x.isDeliberate = x.ending == crashed && p.IsExplicit()
 }
 
 // describeCrossing describes a panic for which CrossesBubble is true.

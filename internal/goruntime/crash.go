@@ -9,10 +9,32 @@ import (
 // Panic is a panic, or a fatal error of the runtime.
 type Panic struct {
 	Message string
-	// IsFromRuntime is set for a fatal error, or a panic such as that of a nil pointer.
-	IsFromRuntime bool
+	// isFromRuntime is set for a fatal error, or a panic such as that of a nil pointer. It misses some, such as that of
+	// a closed channel.
+	isFromRuntime bool
 	// Goroutine has no frames if its stack trace can't be read.
 	Goroutine Goroutine
+}
+
+// IsExplicit reports whether code outside the standard library has called panic or log.Panic. If the source of that
+// code can't be read, IsExplicit goes by the message, and may also be true of an error such as a closed channel.
+func (p Panic) IsExplicit() bool {
+	frames := p.Goroutine.Frames
+	for i, f := range slices.Backward(frames) {
+		if f.Function == "panic" { // the frames above it are deferred calls
+			frames = frames[i+1:]
+			break
+		}
+	}
+
+	switch {
+	case p.isFromRuntime || len(frames) == 0:
+		return !p.isFromRuntime
+	case frames[0].IsStandard():
+		return strings.HasPrefix(frames[0].Function, "log.")
+	}
+	source := frames[0].Source()
+	return source == "" || strings.Contains(source, "panic(")
 }
 
 // CrossesBubble reports whether the cause is something shared across the border of a synctest bubble, such as a
@@ -55,6 +77,13 @@ const raceWarning = "WARNING: DATA RACE\n"
 // HasRace reports whether the output of a process has a report of the race detector.
 func HasRace(output string) bool { return strings.Contains(output, raceWarning) }
 
+// RaceReport returns the first report of the race detector in the output of a process, or "".
+func RaceReport(output string) string {
+	_, report, _ := strings.Cut(output, raceWarning)
+	report, _, _ = strings.Cut(report, "\n==================")
+	return report
+}
+
 // Access is one side of a data race.
 type Access struct {
 	// Kind is "read" or "write".
@@ -67,9 +96,7 @@ var accessLine = regexp.MustCompile(`(?i)^(?:previous )?(?:atomic )?(read|write)
 
 // FirstRace returns the accesses in the first report of the race detector, as far as they can be read.
 func FirstRace(output string) (accesses []Access) {
-	_, report, _ := strings.Cut(output, raceWarning)
-	report, _, _ = strings.Cut(report, "\n==================")
-	for paragraph := range strings.SplitSeq(report, "\n\n") {
+	for paragraph := range strings.SplitSeq(RaceReport(output), "\n\n") {
 		if match := accessLine.FindStringSubmatch(paragraph); match != nil {
 			accesses = append(accesses, Access{strings.ToLower(match[1]), parseFrames(paragraph)})
 		}

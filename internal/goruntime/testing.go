@@ -2,7 +2,11 @@ package goruntime
 
 import (
 	"context"
+	"io"
 	"reflect"
+	"regexp"
+	"runtime"
+	"slices"
 	"testing"
 )
 
@@ -48,4 +52,39 @@ func privateField[T any](pointer any, name string) *T {
 		return nil
 	}
 	return (*T)(f.Addr().UnsafePointer())
+}
+
+// DivertFailures calls divert for each line that Error or Fatal of a test in this process would print, instead of
+// printing that line. The output alone can't tell those lines from the ones of Log. divert runs in the goroutine that
+// fails the test.
+//
+// DivertFailures does nothing without the flag -test.v, or if package testing lacks the private fields.
+func DivertFailures(t *testing.T, divert func(line string)) {
+	printer := reflect.ValueOf(t).Elem().FieldByName("chatty")
+	if printer.Kind() != reflect.Pointer || printer.IsNil() {
+		return
+	}
+
+	accessible := reflect.NewAt(printer.Type().Elem(), printer.UnsafePointer()).Interface()
+	if out := privateField[io.Writer](accessible, "w"); out != nil {
+		*out = failureFilter{*out, divert}
+	}
+}
+
+// failureFilter is the writer of DivertFailures. Package testing writes one line at a time.
+type failureFilter struct {
+	io.Writer
+	divert func(line string)
+}
+
+var failingMethod = regexp.MustCompile(`^testing\.\(\*common\)\.(Error|Fatal)f?$`)
+
+func (f failureFilter) Write(line []byte) (int, error) {
+	var counters [16]uintptr
+	callers := FromCallers(counters[:runtime.Callers(2, counters[:])])
+	if !slices.ContainsFunc(callers.Frames, func(f Frame) bool { return failingMethod.MatchString(f.Function) }) {
+		return f.Writer.Write(line)
+	}
+	f.divert(string(line))
+	return len(line), nil
 }

@@ -129,9 +129,6 @@ func (s *stream) RecvMsg(reply any) error {
 		const year = 365 * 24 * 60 * 60
 		response := reply.(*pb.LeaseKeepAliveResponse)
 		response.Header, response.ID, response.TTL = &pb.ResponseHeader{}, id, year
-		if s.process.config.EndsSessions {
-			response.TTL = 0
-		}
 		return nil
 	case <-s.ctx.Done():
 		return status.FromContextError(s.ctx.Err()).Err()

@@ -45,8 +45,6 @@ type Config struct {
 	Unwind <-chan struct{}
 	// OnReuse is called if a living process uses a client of this one after its crash.
 	OnReuse func()
-	// EndsSessions tells the dead process at each renewal that its lease has expired.
-	EndsSessions bool
 }
 
 // New returns a process that has no goroutine yet.
@@ -86,9 +84,6 @@ func DeadGoroutines() (list []goruntime.Goroutine) {
 	}
 	return list
 }
-
-// Context returns a context that ends when p crashes.
-func (p *Process) Context() context.Context { return p.untilCrash }
 
 // HasConnected reports whether a client of p has made a call.
 func (p *Process) HasConnected() bool {

@@ -58,20 +58,46 @@ func mayHaveTimer(f goruntime.Frame) bool {
 	return len(names) == 0 || slices.Contains(names, "AfterFunc")
 }
 
-// namesAround returns the identifiers in the function of a frame, without the functions on its other lines.
-func namesAround(f goruntime.Frame) (names []string) {
+// functionAround returns the body of the innermost function that has the line of a frame, and a function that returns
+// the line of a position. The body is nil if the file can't be read.
+func functionAround(f goruntime.Frame) (innermost ast.Node, line func(token.Pos) int) {
 	files := token.NewFileSet()
 	file, err := parser.ParseFile(files, f.File, nil, parser.SkipObjectResolution)
 	if err != nil {
-		return nil
+		return nil, nil
 	}
 
-	line := func(p token.Pos) int { return files.Position(p).Line }
-	var innermost ast.Node = file
+	line = func(p token.Pos) int { return files.Position(p).Line }
+	innermost = file
 	for n := range ast.Preorder(file) {
 		if body := bodyOf(n); body != nil && line(body.Pos()) < f.Line && f.Line < line(body.End()) {
 			innermost = body
 		}
+	}
+	return innermost, line
+}
+
+// deferredBefore returns the lines before a frame at which its function has a defer statement.
+func deferredBefore(f goruntime.Frame) (list []goruntime.Frame) {
+	innermost, line := functionAround(f)
+	if innermost == nil {
+		return nil
+	}
+
+	ast.Inspect(innermost, func(n ast.Node) bool {
+		if _, isDefer := n.(*ast.DeferStmt); isDefer && line(n.Pos()) < f.Line {
+			list = append(list, goruntime.Frame{Function: f.Function, File: f.File, Line: line(n.Pos())})
+		}
+		return bodyOf(n) == nil
+	})
+	return list
+}
+
+// namesAround returns the identifiers in the function of a frame, without the functions on its other lines.
+func namesAround(f goruntime.Frame) (names []string) {
+	innermost, line := functionAround(f)
+	if innermost == nil {
+		return nil
 	}
 
 	ast.Inspect(innermost, func(n ast.Node) bool {

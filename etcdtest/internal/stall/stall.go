@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -156,6 +157,24 @@ func TimerLoops(all []goruntime.Goroutine) []string {
 		return g.Calls("time.Sleep") || slices.ContainsFunc(namesAround(g.Frames[i]), isTimer)
 	})
 }
+
+// PendingDefers returns the defer statements of the program whose calls the goroutines have yet to run. It omits those
+// that only cancel a context or stop a timer.
+func PendingDefers(all []goruntime.Goroutine) (lines []string) {
+	for _, g := range all {
+		for _, f := range programFrames(g.Frames) {
+			for _, statement := range deferredBefore(f) {
+				if !releasesTimer.MatchString(statement.Source()) {
+					lines = append(lines, formatFrame(statement))
+				}
+			}
+		}
+	}
+	slices.Sort(lines)
+	return slices.Compact(lines)
+}
+
+var releasesTimer = regexp.MustCompile(`(?i)^defer \S*(cancel\w*|(ticker|timer)\.Stop)\(\)`)
 
 // MutexWaits returns the lines of the program in the durable waits that match, or "" if there are none.
 func MutexWaits(matches func(*goruntime.MutexWait) bool) string {

@@ -10,14 +10,17 @@ import (
 
 // Report describes a run or a schedule that has not passed.
 type Report struct {
-	// Test is the name of the test, Output what it has printed, and Command what repeats the failure.
+	// Test is the name of the test, Output how it has failed, and Command what repeats the failure.
 	Test, Verdict, Output, Command string
+	// Log is what the program has printed besides, or "".
+	Log string
 	// Faults has whole lines about the faults that the failure needs, or is "".
 	Faults string
 	Steps  List
-	// Regression has the lines of a test that keeps the failure, or is "". Only the page shows Quotes.
-	Regression string
-	Quotes     []Quote
+	// Regression has the lines of a test that keeps the failure, and Acceptance those of an option that accepts it.
+	// Both may be "". Only the page shows Quotes.
+	Regression, Acceptance string
+	Quotes                 []Quote
 	// IsSchedule is set under Explore.
 	IsSchedule bool
 	// LabURL opens the run in the playground. It may be "".
@@ -51,16 +54,28 @@ func (r Report) Marked() string {
 	return "a fault, or its end"
 }
 
-// String returns the failure, its faults and its steps.
+// String returns the failure, its faults, its steps and the end of the log.
 func (r Report) String() string {
-	text := r.Verdict + "\n"
-	for line := range strings.Lines(r.Output) {
-		text += "    " + strings.TrimSuffix(line, "\n") + "\n"
-	}
-
-	text += r.Faults
+	text := r.Verdict + "\n" + Indent(r.Output) + r.Faults
 	if len(r.Steps) > 0 {
 		text += "What happened (* is " + r.Marked() + "):\n" + r.Steps.String()
 	}
+
+	const maxLogLines = 20
+	if lines := slices.Collect(strings.Lines(r.Log)); len(lines) > maxLogLines {
+		text += "The end of the program's log (the page has more):\n"
+		text += Indent(strings.Join(lines[len(lines)-maxLogLines:], ""))
+	} else if len(lines) > 0 {
+		text += "The program's log:\n" + Indent(r.Log)
+	}
 	return text
+}
+
+// Indent returns the lines of a text, each with four spaces before it and a newline after it.
+func Indent(text string) string {
+	var indented strings.Builder
+	for line := range strings.Lines(text) {
+		indented.WriteString("    " + strings.TrimSuffix(line, "\n") + "\n")
+	}
+	return indented.String()
 }

@@ -1,0 +1,192 @@
+package etcdtest_test
+
+import (
+	"context"
+	"fmt"
+	"log"
+	"os"
+	"testing"
+	"time"
+
+	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"github.com/castaway-kv/castaway/etcdtest"
+	"github.com/castaway-kv/castaway/etcdtest/faults"
+)
+
+// These subjects check that a failed run fails the test unless it is accepted, and how the report begins.
+
+func saveName(t *testing.T, client *clientv3.Client) error { return put(t, client) }
+
+func saveAddress(t *testing.T, client *clientv3.Client) error { return put(t, client) }
+
+// savesBoth calls onError, each time on the same line, if one of its two sites fails.
+func savesBoth(onError func(t *testing.T, what string)) test {
+	return func(t *testing.T, cluster *etcdtest.Cluster) {
+		client := cluster.Client()
+		for i := range 15 {
+			if saveName(t, client) != nil {
+				onError(t, fmt.Sprint("name ", i))
+			}
+			if saveAddress(t, client) != nil {
+				onError(t, fmt.Sprint("address ", i))
+			}
+			time.Sleep(time.Second)
+		}
+	}
+}
+
+func reportUnsaved(t *testing.T, what string) { t.Errorf("the %s was not saved", what) }
+
+// outerTest is the test that calls Run.
+var outerTest *testing.T
+
+func init() {
+	type options = []etcdtest.Option
+	losses := only(faults.LostResponse)
+	anyLoss := etcdtest.Fault{Kind: faults.LostResponse}
+	lossIn := func(function string) etcdtest.Fault {
+		return etcdtest.Fault{Kind: faults.LostResponse, At: "write", In: function}
+	}
+	acceptName := etcdtest.Accept("see #1", "the * was not saved", lossIn("saveName"))
+	acceptBoth := etcdtest.Accept("see #2", "the * was not saved", lossIn("saveName"), lossIn("saveAddress"))
+	unsaved := savesBoth(reportUnsaved)
+
+	for name, s := range map[string]subject{
+		"nothing": {
+			test: unsaved, options: options{losses}, fails: true,
+			want: []string{`Accept\(reason, "the name \* was not saved",\n +etcdtest.Fault.*"saveName"},\n.*\n +// etcdtest.*"saveAddress"`},
+		},
+		"both-sites": {
+			test: unsaved, options: options{only(faults.LostResponse, faults.SlowResponse), acceptBoth}, unwanted: "FAIL",
+			want: []string{`known +put k .*\n +known +put k`, `accepted .* after lost-response:write:saveName, in 2 aimed runs and \d seeds?: see #2`},
+		},
+		"other-site": {
+			test: unsaved, options: options{losses, acceptName}, fails: true, want: []string{"fails:\n.*the address 0 was not"},
+		},
+		"other-kind": {
+			test: unsaved, options: options{only(faults.LostResponse, faults.LateWrite), acceptBoth}, fails: true,
+			want: []string{"The faults:\n +late-write"},
+		},
+		"other-kind-in-a-seed": {
+			test: unsaved, options: options{only(faults.LostResponse, faults.QuorumLoss), acceptBoth}, fails: true, slow: true,
+			want: []string{"fails with seed", "quorum-loss: ", "To repeat it: .*-castaway.faults=", `Accept.*\n.*faults.QuorumLoss}`},
+		},
+		"other-message": {
+			test: unsaved, options: options{losses, etcdtest.Accept("see #1", "the name", anyLoss)}, fails: true,
+			want: []string{"fails:\n.*the address 0 was not"},
+		},
+		"second-message": {
+			test: savesBoth(func(t *testing.T, what string) {
+				reportUnsaved(t, what)
+				t.Error("the disk is on fire")
+			}),
+			options: options{losses, acceptBoth}, fails: true, want: []string{"fails:\n.*the disk is on fire\n.*not saved"},
+		},
+		"panic-after-message": {
+			test: savesBoth(func(t *testing.T, what string) {
+				reportUnsaved(t, what)
+				panic("the disk is on fire")
+			}),
+			options: options{losses, acceptBoth}, fails: true, want: []string{"panic: the disk is on fire"},
+		},
+		"panic": {
+			test:    savesBoth(func(_ *testing.T, what string) { panic("no " + what) }),
+			options: options{losses, etcdtest.Accept("see #1", "panic: no", anyLoss)}, want: []string{"accepted"},
+		},
+		"any-fault": {
+			test: unsaved, options: options{only(faults.LostResponse, faults.WatchGap, faults.ProgramPause, faults.LeaseOutage), etcdtest.Accept("see #1", "not saved")},
+			want: []string{"after any fault", "The aimed faults: lost-response"},
+		},
+		"stale": {
+			test: savesBoth(func(*testing.T, string) {}), options: options{losses, acceptName},
+			want: []string{`warning: no run failed with "the \* was not saved" after lost-response:write:saveName.*see #1`},
+		},
+		"repeated": {
+			test: unsaved, options: options{acceptBoth}, flags: []string{"-castaway.only=lost-response:write:saveName"},
+			fails: true, want: []string{"the name 0 was not saved"},
+		},
+		"without-faults": {
+			test:    func(t *testing.T, cluster *etcdtest.Cluster) { putOnce(t, cluster); t.Error("it never works") },
+			options: options{etcdtest.Accept("see #1", "never works")}, fails: true, unwanted: "To accept it",
+		},
+		"without-reason": {
+			test: putOnce, options: options{etcdtest.Accept("", "not saved")}, fails: true, want: []string{"expected a reason"},
+		},
+		"everything": {
+			test: putOnce, options: options{etcdtest.Accept("see #1", "*")}, fails: true, want: []string{"expected a reason, and a part"},
+		},
+	} {
+		s.aims = true
+		subjects["accept-"+name] = s
+	}
+
+	for name, s := range map[string]subject{
+		"log-follows": {
+			fails: true, want: []string{`(?s)fails:\n[^\n]*the name 0 was not saved\n.*What happened.*program's log.*t.Log 9`},
+			unwanted: "after the failure",
+			test: func(t *testing.T, cluster *etcdtest.Cluster) {
+				for i := range 10 {
+					log.Print("log.Print ", i)
+					t.Log("t.Log", i)
+				}
+				unsaved(t, cluster)
+				if t.Failed() {
+					putOnce(t, cluster)
+					log.Print("after the failure")
+				}
+			},
+		},
+		"log-of-a-pass": {unwanted: "starting", test: func(t *testing.T, cluster *etcdtest.Cluster) {
+			log.Print("starting")
+			t.Log("starting")
+			putForAMinute(t, cluster, func() {})
+		}},
+		"log-and-fail": {
+			test:  savesBoth(func(t *testing.T, _ string) { t.Log("it is wrong"); t.FailNow() }),
+			fails: true, want: []string{"fails:\n.*FailNow, and had last logged\n.*it is wrong", `Accept\(reason, "it is wrong"`},
+		},
+		"closed-channel": {
+			fails: true, readsStacks: true, want: []string{"fails:\n +panic: close of closed channel"}, unwanted: "on purpose",
+			test: savesBoth(func(*testing.T, string) {
+				done := make(chan bool)
+				for range 2 {
+					close(done)
+				}
+			}),
+		},
+		"of-the-outer-test": {
+			before: func(t *testing.T) { outerTest = t }, fails: true, want: []string{"fails:\n.*the name 0 was not saved"},
+			test: savesBoth(func(_ *testing.T, what string) { reportUnsaved(outerTest, what) }),
+		},
+		"after-the-end": {
+			fails: true, want: []string{"fails:\n.*the name 0 was not saved"},
+			test: savesBoth(func(t *testing.T, what string) {
+				context.AfterFunc(t.Context(), func() { reportUnsaved(outerTest, what) })
+			}),
+			before: func(t *testing.T) { outerTest = t },
+		},
+		"before-a-stall": {
+			fails: true, want: []string{"fails:\n.*the name 0 was not saved"},
+			test: savesBoth(func(t *testing.T, what string) {
+				reportUnsaved(t, what)
+				t.Run("no subtest can run in virtual time", func(*testing.T) {})
+			}),
+		},
+	} {
+		s.aims = true
+		s.options = options{losses}
+		subjects["failure-"+name] = s
+	}
+
+	// The rerun that explains the storm is the second run of the seed.
+	subjects["failure-in-a-rerun"] = subject{
+		options: options{etcdtest.Seeds(1), only(faults.Compaction)}, fails: true, want: []string{"it fails the second time"},
+		test: func(t *testing.T, cluster *etcdtest.Cluster) {
+			readAfterEachEvent(t, cluster)
+			if os.Mkdir(os.TempDir()+"/ran", 0o700) != nil {
+				t.Error("it fails the second time")
+			}
+		},
+	}
+}

@@ -1,0 +1,179 @@
+package etcdtest_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	clientv3 "go.etcd.io/etcd/client/v3"
+	"go.etcd.io/etcd/client/v3/concurrency"
+
+	"github.com/castaway-kv/castaway/etcdtest"
+	"github.com/castaway-kv/castaway/etcdtest/faults"
+)
+
+// These subjects check that an aimed fault has its effect, or else that the table says so.
+
+// deleteWithTimeout gives a request a deadline of its own, as production code does.
+func deleteWithTimeout(t *testing.T, client *clientv3.Client, key string) error {
+	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
+	defer cancel()
+	_, err := client.Delete(ctx, key)
+	return err
+}
+
+// goesOnWithoutLease believes that it has its lease as long as its requests succeed.
+func goesOnWithoutLease(t *testing.T, cluster *etcdtest.Cluster) {
+	client := cluster.Client()
+	lease, err := client.Grant(t.Context(), 30)
+	if err != nil || deleteWithTimeout(t, client, "first") != nil || deleteWithTimeout(t, client, "second") != nil {
+		return
+	}
+
+	if r, err := cluster.ReliableClient().TimeToLive(t.Context(), lease.ID); err == nil && r.TTL < 0 {
+		t.Error("a former holder has gone on")
+	}
+}
+
+// releasesTwice tries to release a lock twice, from different lines. If both attempts fail, it renews the lock forever.
+func releasesTwice(retryDelay time.Duration) test {
+	return func(t *testing.T, cluster *etcdtest.Cluster) {
+		client := cluster.Client()
+		session := retry(func() (*concurrency.Session, error) { return concurrency.NewSession(client) })
+		_, _ = cluster.ReliableClient().Put(t.Context(), "lock", "held", clientv3.WithLease(session.Lease()))
+		if deleteWithTimeout(t, client, "lock") != nil {
+			time.Sleep(retryDelay)
+			_ = deleteWithTimeout(t, client, "lock")
+		}
+
+		cluster.WaitForFaults()
+		time.Sleep(2 * time.Minute)
+		if value, _ := get(t, cluster.ReliableClient(), "lock"); value != "" {
+			t.Error("the lock is still held")
+		}
+	}
+}
+
+// registersOnce never registers again. One client grants its lease, and another renews it.
+func registersOnce(ttl int64) test {
+	return func(t *testing.T, cluster *etcdtest.Cluster) {
+		client, renewer := cluster.Client(), cluster.Client()
+		lease := retry(func() (*clientv3.LeaseGrantResponse, error) { return client.Grant(t.Context(), ttl) })
+		_, _ = renewer.KeepAlive(t.Context(), lease.ID)
+		_, _ = client.Put(t.Context(), "node", "up", clientv3.WithLease(lease.ID))
+
+		cluster.WaitForFaults()
+		if value, _ := get(t, cluster.ReliableClient(), "node"); value == "" {
+			t.Error("the node is not registered")
+		}
+	}
+}
+
+// watchesFromNow misses a write that falls between its start and the creation of its watch.
+func watchesFromNow(writeDelay time.Duration) test {
+	return func(t *testing.T, cluster *etcdtest.Cluster) {
+		var hasSeen atomic.Bool
+		go func() {
+			<-cluster.Client().Watch(t.Context(), "k")
+			hasSeen.Store(true)
+		}()
+		time.AfterFunc(writeDelay, func() { _ = put(t, cluster.ReliableClient()) })
+
+		cluster.Eventually(time.Hour, func(context.Context) error {
+			if !hasSeen.Load() {
+				return errors.New("the write was missed")
+			}
+			return nil
+		})
+	}
+}
+
+// holdsBriefly has its lease for a few milliseconds.
+func holdsBriefly(t *testing.T, cluster *etcdtest.Cluster) {
+	client := cluster.Client()
+	if lease, err := client.Grant(t.Context(), 10); err == nil {
+		_ = put(t, client)
+		_, _ = client.Revoke(t.Context(), lease.ID)
+	}
+	cluster.WaitForFaults()
+}
+
+func init() {
+	type options = []etcdtest.Option
+	expiresAtWrites := etcdtest.Only(etcdtest.Fault{Kind: faults.LeaseOutage, At: "write"})
+	for name, s := range map[string]subject{
+		"pause-between-requests": {
+			test: goesOnWithoutLease, options: options{only(faults.ProgramPause, faults.LeaseOutage)}, fails: true,
+			want: []string{"has gone on", `suspended for \w+ after del first`},
+		},
+		"short-outage": {
+			test: releasesTwice(10 * time.Second), options: options{only(faults.ClientPartition)}, fails: true,
+			want: []string{"still held", `client-partition: c1 is cut off for 5\d\.\ds`},
+		},
+		"second-cause": {
+			test: releasesTwice(2 * time.Minute), options: options{only(faults.LostResponse, faults.LostRequest)}, fails: true,
+			want: []string{"still held", `-castaway.only=lost-request:write:\w+,lost-request:write`}, slow: true,
+		},
+		"other-renewer": {
+			test: registersOnce(60), options: options{expiresAtWrites}, fails: true, want: []string{"not registered"},
+		},
+		"long-lease": {
+			test: registersOnce(900), options: options{only(faults.LeaseOutage, faults.LostResponse)},
+			want: []string{`warning: the expiry of a lease of 15m0s \(effects_test.go:\d+.*\) was not tested`},
+		},
+		"long-lease-without-expiry": {
+			test: registersOnce(900), options: options{only(faults.LostResponse)}, unwanted: "expiry of a lease",
+		},
+		"brief-lease": {test: holdsBriefly, options: options{expiresAtWrites}, want: []string{`ok +put k`}},
+		"lease-of-another-renewer": {
+			options: options{only(faults.LeaseOutage)},
+			want:    []string{"warning: No aimed run tested lease-outage, because a lease did not expire"},
+			test: func(t *testing.T, cluster *etcdtest.Cluster) {
+				client := cluster.Client()
+				lease := retry(func() (*clientv3.LeaseGrantResponse, error) { return client.Grant(t.Context(), 10) })
+				_, _ = cluster.ReliableClient().KeepAlive(t.Context(), lease.ID)
+				_ = put(t, client)
+				cluster.WaitForFaults()
+			},
+		},
+		"slow-write": {
+			test: watchesFromNow(45 * time.Second), options: options{only(faults.WatchGap)}, fails: true,
+			want: []string{"the write was missed", "watch-gap: .* is 46s late"},
+		},
+		"no-write": {
+			test: watchesFromNow(5 * time.Minute), options: options{only(faults.WatchGap, faults.Compaction)},
+			want: []string{`ok +NO +watch k`, "because no write to the watched keys fell into the gap"},
+		},
+		"brief-watch": {
+			options: options{only(faults.Compaction, faults.LostRequest)},
+			want:    []string{"Never hit: watch k .*: no watch or read failed because of the compaction"},
+			test: func(t *testing.T, cluster *etcdtest.Cluster) {
+				ctx, cancel := context.WithTimeout(t.Context(), 500*time.Millisecond)
+				defer cancel()
+				<-cluster.Client().Watch(ctx, "k")
+				putForAMinute(t, cluster, func() {})
+			},
+		},
+		"stops-later": {
+			fails: true, options: options{only(faults.LongOutage, faults.LeaseOutage, faults.QuorumLoss)},
+			want: []string{"it has stopped", `also fails without faults, if WaitForFaults takes as long \(10m`},
+			test: func(t *testing.T, cluster *etcdtest.Cluster) {
+				ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
+				defer cancel()
+				go putOnce(t, cluster)
+				cluster.Eventually(time.Second, func(context.Context) error {
+					if ctx.Err() != nil {
+						return fmt.Errorf("it has stopped: %w", ctx.Err())
+					}
+					return nil
+				})
+			},
+		},
+	} {
+		s.aims = true
+		subjects["effect-"+name] = s
+	}
+}

@@ -1,0 +1,122 @@
+package etcdtest
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/castaway-kv/castaway/etcdtest/internal/process"
+	"github.com/castaway-kv/castaway/internal/seedtest"
+)
+
+// This file separates what has failed a run from what the program has only logged.
+
+// sendFailureLine sends a line of t.Error or t.Fatal to the parent.
+func (c *child) sendFailureLine(line string) {
+	if c.returned.Load() { // the code around Run has failed
+		fmt.Print(line)
+		return
+	}
+
+	protocol.Write(record{FailureLine: line})
+	if cluster := c.cluster.Load(); cluster != nil && process.Current().IsDead() {
+		cluster.imitation.update(func(i *imitation) { i.HasDeadFailed = true })
+	}
+}
+
+// maxMessages limits the distinct messages of a run, for a test that fails in a loop.
+const maxMessages = 100
+
+// splitMessages returns the messages in the lines of t.Error and t.Fatal. Of those that differ only in their numbers,
+// it keeps the first, unless the test has accepted that one and not the other.
+func (r *runner) splitMessages(lines string) (messages []string) {
+	lines = framingLine.ReplaceAllString(lines, "")
+	starts := append(logLine.FindAllStringIndex(lines, -1), []int{len(lines)})
+
+	type group struct {
+		pattern    string
+		isAccepted bool
+	}
+	seen := map[group]bool{}
+	for i := range len(starts) - 1 {
+		message := strings.TrimSpace(indent.ReplaceAllString(lines[starts[i][0]:starts[i+1][0]], ""))
+		place, text, _ := strings.Cut(message, " ")
+		g := group{place + number.ReplaceAllString(text, "*"), r.mayAccept(message)}
+		if len(messages) == maxMessages && !seen[g] {
+			return append(messages, "the test has failed with further messages")
+		} else if !seen[g] {
+			seen[g] = true
+			messages = append(messages, message)
+		}
+	}
+
+	// A report is about the first message, which should not be a known one.
+	known := slices.DeleteFunc(slices.Clone(messages), func(m string) bool { return !r.mayAccept(m) })
+	return append(slices.DeleteFunc(messages, r.mayAccept), known...)
+}
+
+// number matches a word that probably differs between runs, such as a count, an ID or a time.
+var number = regexp.MustCompile(`\b[0-9a-f]*\d([\w.:/-]*\w)?`)
+
+const silentFailure = "the test called Fail or FailNow"
+
+// describeSilentFailure describes a call of t.Fail or t.FailNow, given the output until just after it. Some assertion
+// libraries log their message first.
+func describeSilentFailure(output string) string {
+	starts := logLine.FindAllStringIndex(output, -1)
+	if len(starts) == 0 {
+		return silentFailure
+	}
+	return silentFailure + ", and had last logged\n" + strings.TrimSpace(cleanOutput(output[starts[len(starts)-1][0]:]))
+}
+
+// lastLine returns the last line of a program's output that is not empty, or "".
+func lastLine(output string) string {
+	output = strings.TrimSpace(output)
+	return output[strings.LastIndexByte(output, '\n')+1:]
+}
+
+// failures returns everything that has failed a run: the test's messages, and then a panic, a hang or a violation.
+func (x *result) failures() []string {
+	if x.Reason == "" {
+		return x.messages
+	}
+	return append(slices.Clip(x.messages), x.Reason)
+}
+
+// formatFailures returns the lines with which a report begins.
+func (x *result) formatFailures() string {
+	const maxShown = 5
+	shown := slices.Clone(x.messages)
+	if len(shown) > maxShown {
+		shown = append(shown[:maxShown], fmt.Sprintf("and %d other messages", len(shown)-maxShown))
+	}
+	if x.Reason != "" {
+		shown = append(shown, x.Reason)
+	}
+	return strings.Join(shown, "\n")
+}
+
+// noteRun keeps what the conclusion needs to know of any run, whatever that run was for. This way, a failure can't get
+// lost in a rerun that was only meant to explain a warning.
+func (r *runner) noteRun(x *result) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if x.Verdict.IsFailure() {
+		r.failedRuns = append(r.failedRuns, x)
+	}
+	if x.Verdict == seedtest.Passed && r.longLease == "" {
+		r.longLease = x.longLease
+	}
+}
+
+// unacceptedFailure returns the first run that has failed in a way that the test has not accepted, or nil.
+func (r *runner) unacceptedFailure() *result {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if i := slices.IndexFunc(r.failedRuns, func(x *result) bool { return !x.isAccepted }); i >= 0 {
+		return r.failedRuns[i]
+	}
+	return nil
+}
