@@ -67,6 +67,6 @@ func (n *Node) handlePing(from ID, m *Ping) {
 // handlePingReply records that a follower still accepts this leader, which may confirm reads.
 func (n *Node) handlePingReply(from ID, m *PingReply) {
 	if p := n.acceptReply(from, m.Term, 0, m.ReplyHeader); p != nil {
-		n.afterReply(p, false)
+		n.afterReply(p, onlyContact)
 	}
 }

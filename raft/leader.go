@@ -133,12 +133,20 @@ func (n *Node) acceptReply(followerID ID, term Term, match Index, header ReplyHe
 	return p
 }
 
+// replyContent is what a leader learns from a reply.
+type replyContent int
+
+const (
+	// newsOfLog says how far the follower's log matches, or that it does not.
+	newsOfLog replyContent = iota
+	// onlyContact is the content of a ping's reply, or of a stale rejection. It must not cause a probe, because it can
+	// arrive while the previous probe is still queued on a thin link.
+	onlyContact
+)
+
 // afterReply resumes what a reply from follower p may have unblocked: commits, learner promotion, replication,
 // leadership transfer and reads.
-//
-// A ping's reply or a stale rejection has no news about the follower's log. It must not cause a probe, because it can
-// arrive while the previous probe is still queued on a thin link.
-func (n *Node) afterReply(p *progress, hasNews bool) {
+func (n *Node) afterReply(p *progress, content replyContent) {
 	id := p.id
 	if p.match > n.commit {
 		n.advanceCommit()
@@ -150,7 +158,7 @@ func (n *Node) afterReply(p *progress, hasNews bool) {
 	// Look p up again, because a new configuration replaces the list that it points into. It is nil if this member has
 	// stepped down, or the follower was removed.
 	if p = n.progressOf(id); p != nil {
-		if hasNews {
+		if content == newsOfLog {
 			n.replicate(p)
 		}
 		if p.id == n.lead.transfer.to {

@@ -37,7 +37,7 @@ func (n *Node) replicateAll() {
 }
 
 // replicate sends follower p the entries that it lacks, as far as flow control allows. It runs after each proposal,
-// after each reply, and for each heartbeat.
+// after each reply with news of the follower's log, and for each heartbeat.
 func (n *Node) replicate(p *progress) {
 	if p.next < n.log.first() {
 		n.sendSnapshot(p) // §7: those entries were compacted
@@ -91,7 +91,7 @@ func (n *Node) handleAppendEntriesReply(from ID, m *AppendEntriesReply) {
 		return
 	}
 
-	hasNews := true
+	content := newsOfLog
 	fallsShortOfProbe := p.state == probing && p.awaitsReply && m.Match < p.probeEnd
 	switch {
 	case m.Success && n.config.Options.StopAndWait && fallsShortOfProbe:
@@ -102,12 +102,12 @@ func (n *Node) handleAppendEntriesReply(from ID, m *AppendEntriesReply) {
 		p.becomeReplicating(m.Match, n.log.first())
 	case p.isStaleRejection(m):
 		n.ignore(Stale)
-		hasNews = false
+		content = onlyContact
 	default:
 		n.backtrack(p, m)
 	}
 
-	n.afterReply(p, hasNews) // this sends the next entries, or the next probe
+	n.afterReply(p, content) // this sends the next entries, or the next probe
 }
 
 // isStaleRejection reports whether the leader has already reacted to what the rejection m says.

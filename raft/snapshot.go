@@ -275,5 +275,5 @@ func (n *Node) handleInstallSnapshotReply(from ID, m *InstallSnapshotReply) {
 		n.ignore(Stale)
 	}
 
-	n.afterReply(p, true)
+	n.afterReply(p, newsOfLog)
 }

@@ -43,7 +43,7 @@ var undos = map[string]undo{
 	"lease-revoked-by-a-paused-leader": failsWith("LeaseIsKept",
 		replace("raft/read.go", `if query != ""`, never)),
 	"probes-pile-up": failsWith("Liveness: .* S7 has stored 0",
-		replace("raft/leader.go", "if hasNews", "OLD || INJECTED")),
+		replace("raft/leader.go", "if content == newsOfLog", "OLD || INJECTED")),
 	"multiplying-appends": failsWith("Progress",
 		replace("raft/replication.go", "m.Sent <= p.backtrackedAt", never)),
 	"reordered-pipeline": failsWith("expect count op-completed",

@@ -74,7 +74,8 @@ func (n *Network) arrivalTime(now unit.Time, l *link, s *stream, key random.Key,
 	}
 	if settings.PacketLoss > 0 {
 		key.Purpose = random.PacketLoss
-		if delay := retransmissionDelay(n.rng.Choose(key, 1<<30), settings, raft.WireSize(m), now-s.lastSent); delay > 0 {
+		seed := n.rng.Choose(key, 1<<30)
+		if delay := retransmissionDelay(seed, settings, raft.WireSize(m), now-s.lastSent); delay > 0 {
 			at += delay
 			s.retransmitsUntil = max(s.retransmitsUntil, at)
 		}
@@ -156,7 +157,8 @@ func (n *Network) QueuedHeartbeatBytes(now unit.Time, from, to raft.ID) int {
 	return 0
 }
 
-// MarkHeartbeat records that the latest message on the data stream from→to is a heartbeat of that size.
+// MarkHeartbeat records that the latest message on the data stream from→to is a heartbeat of that size. The sender
+// can't tell whether that message gets lost on the way.
 func (n *Network) MarkHeartbeat(from, to raft.ID, bytes int) {
 	s := &n.link(from, to).data
 	s.heartbeatBytes = bytes
