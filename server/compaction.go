@@ -473,6 +473,7 @@ func (n *Node) compactEvery(interval time.Duration, noteTime func()) {
 		var target kv.Revision
 		n.locked(func() {
 			history := n.optionalHistory(n.oldestScheduled(), 0)
+			history.room = math.MaxInt64 // a write that needs the space makes it
 			target = n.oldestNeeded(&history, historyBudget(history.required))
 		})
 		_ = n.compact(context.Background(), target) // it logs its errors

@@ -30,8 +30,23 @@ const (
 	shortHold = 5 * time.Second
 	// maxHolds limits the memory of the holds, and the time to visit them. Further loops have only the budget.
 	maxHolds = 1024
-	// maxShortHolds is the size of the table from which it takes no short holds, to leave room for the loops.
+	// A table with maxShortHolds entries takes no more holds for single reads, to leave room for the loops.
 	maxShortHolds = 256
+)
+
+// holdTerms are the limits of a kind of hold.
+type holdTerms struct {
+	duration   time.Duration
+	extraBytes int64
+	// maxTable is the size of a table that has no room for such a hold.
+	maxTable int
+}
+
+var (
+	pageTerms       = holdTerms{longHold, maxReaderBytes, maxHolds}
+	lastPageTerms   = holdTerms{shortHold, maxReaderBytes, maxHolds}
+	firstPageTerms  = holdTerms{shortHold, 0, maxHolds}
+	singleReadTerms = holdTerms{shortHold, 0, maxShortHolds}
 )
 
 // holdTable has the holds of a node by the ID of their reader. Node.mu guards it.
@@ -43,13 +58,8 @@ func (t holdTable) removeExpired() {
 	maps.DeleteFunc(t, func(_ uint64, h hold) bool { return !now.Before(h.expires) })
 }
 
-// makeRoom reports whether another hold of some duration fits, if necessary after removing those that have expired.
-func (t holdTable) makeRoom(duration time.Duration) bool {
-	limit := maxHolds
-	if duration == shortHold {
-		limit = maxShortHolds
-	}
-
+// makeRoom reports whether the table has fewer holds than a limit, if necessary after removing those that have expired.
+func (t holdTable) makeRoom(limit int) bool {
 	if len(t) >= limit {
 		t.removeExpired()
 	}
@@ -62,20 +72,20 @@ func (t holdTable) oldestFirst() []uint64 {
 }
 
 // addHold begins or renews the hold of a reader. A renewed hold keeps its budget, and the older of the two revisions.
-func (n *Node) addHold(reader uint64, revision kv.Revision, duration time.Duration, extraBytes int64) {
+func (n *Node) addHold(reader uint64, revision kv.Revision, terms holdTerms) {
 	n.locked(func() {
 		now := time.Now()
 		h := n.holds[reader]
 		if isNew := !now.Before(h.expires); isNew {
-			if !n.holds.makeRoom(duration) {
+			if !n.holds.makeRoom(terms.maxTable) {
 				return
 			}
 			h = hold{revision: revision, budget: historyBudget(n.optionalHistory(n.oldestRetained(), 0).required)}
 		}
 
 		h.revision = min(h.revision, revision)
-		h.expires = now.Add(duration)
-		h.extraBytes = extraBytes
+		h.expires = now.Add(terms.duration)
+		h.extraBytes = terms.extraBytes
 		n.holds[reader] = h
 	})
 }
@@ -90,17 +100,17 @@ func (n *Node) holdForNextRead(request kv.Request, response kv.Response) {
 	page, _ := response.(kv.RangeResponse)
 	switch {
 	case page.More && r.Revision > 0:
-		n.addHold(pageReader(&r), r.Revision, longHold, maxReaderBytes)
+		n.addHold(pageReader(&r), r.Revision, pageTerms)
 	case page.More:
 		// This is a first page, or just a look at the head of a queue, which must not cost much memory. Such reads are
 		// frequent, so all those of one second share a hold.
-		n.addHold(readerID(time.Now().Unix()), page.Revision, shortHold, 0)
+		n.addHold(readerID(time.Now().Unix()), page.Revision, firstPageTerms)
 	case r.Revision > 0 && r.Limit > 0 && r.End != "":
 		// This is the last page, but some loops read on until they get an empty one.
-		n.addHold(pageReader(&r), r.Revision, shortHold, maxReaderBytes)
+		n.addHold(pageReader(&r), r.Revision, lastPageTerms)
 	case r.Revision > 0:
 		// A loop may also list the keys first, and then get each value at the revision of that list.
-		n.addHold(readerID(r.Revision), r.Revision, shortHold, 0)
+		n.addHold(readerID(r.Revision), r.Revision, singleReadTerms)
 	}
 }
 
@@ -125,7 +135,7 @@ func pageReader(r *kv.RangeRequest) uint64 {
 }
 
 func (n internalNode) Hold(reader uint64, revision kv.Revision) {
-	n.addHold(reader, cmp.Or(revision, n.Status().Revision), longHold, maxReaderBytes)
+	n.addHold(reader, cmp.Or(revision, n.Status().Revision), pageTerms)
 }
 
 func (n internalNode) Release(reader uint64) {
