@@ -1,9 +1,9 @@
 package etcdtest
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
+	"maps"
 	"regexp"
 	"slices"
 	"strings"
@@ -22,13 +22,13 @@ import (
 // accepted only if each of its failures is, and if one of the causes has led to it:
 //   - In an aimed run, a cause must describe the last fault. If its At is "", it stands for all sites.
 //   - The faults of a seed have no sites. So the seed must pass when it is repeated without the kinds of the causes.
-//   - Without causes, the failure is accepted after any fault. That can hide other bugs that fail in the same way.
+//   - Without causes, the failure is accepted whatever has led to it. That can hide other bugs with the same message.
 //
-// A pass lists what was accepted, and Run warns about an acceptance that no run has matched. If the test fails without
-// any fault, nothing else can be tested, so that can't be accepted.
+// A pass lists what was accepted, and Run warns about an acceptance that no run has matched. If the first run fails,
+// which has no faults, nothing else can be tested, so that can't be accepted.
 //
-// Accept has no effect with the flags -castaway.only and -castaway.seed, which repeat a failure, or with
-// -castaway.isolate=false. [Explore] and [New] ignore it.
+// Accept has no effect with the flags -castaway.only and -castaway.seed, which repeat a failure, or if all runs share
+// one process, as with -castaway.isolate=false. [Explore] and [New] ignore it.
 func Accept(reason, failure string, causes ...Fault) Option {
 	return func(s *settings) error {
 		if strings.TrimSpace(reason) == "" || strings.Trim(failure, "* ") == "" {
@@ -40,15 +40,21 @@ func Accept(reason, failure string, causes ...Fault) Option {
 		if err != nil {
 			return fmt.Errorf("the option Accept: %w", err)
 		}
+		add := func(cause *aim.Filter) {
+			s.accepted = append(s.accepted, &acceptance{
+				reason: reason, failure: failure, matcher: matcher, cause: cause, seeds: map[uint64]bool{},
+			})
+		}
+
 		if len(causes) == 0 {
-			s.accepted = append(s.accepted, &acceptance{reason: reason, failure: failure, matcher: matcher})
+			add(nil)
 		}
 		for _, f := range causes {
 			cause := aim.Filter(f)
 			if err := cause.Validate(); err != nil {
 				return fmt.Errorf("the option Accept: %w", err)
 			}
-			s.accepted = append(s.accepted, &acceptance{reason: reason, failure: failure, matcher: matcher, cause: &cause})
+			add(&cause)
 		}
 		return nil
 	}
@@ -60,9 +66,15 @@ type acceptance struct {
 	matcher         *regexp.Regexp
 	// cause is nil for any fault.
 	cause *aim.Filter
-	// aimedRuns and seeds have the runs that were accepted. runner.mu guards them.
-	aimedRuns, seeds []*result
+
+	// The rest describes the runs that were accepted. aimedKinds has the kind of each aimed run's last fault, and
+	// aimedCommand repeats the first of those runs. runner.mu guards seeds.
+	aimedKinds   []string
+	aimedCommand string
+	seeds        map[uint64]bool
 }
+
+func (a *acceptance) hasMatched() bool { return len(a.aimedKinds)+len(a.seeds) > 0 }
 
 func (a *acceptance) matches(failure string) bool { return a.matcher.MatchString(singleLine(failure)) }
 
@@ -98,18 +110,11 @@ func (r *runner) acceptancesOf(x *result, hasHad func(aim.Filter) bool) (list []
 	return list
 }
 
-// accept records that x has failed as the acceptances say.
-func (r *runner) accept(x *result, list []*acceptance) {
+// accept removes x from the runs that fail the test.
+func (r *runner) accept(x *result) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	x.isAccepted = true
-	for _, a := range list {
-		if x.task.Plan != nil {
-			a.aimedRuns = append(a.aimedRuns, x)
-		} else {
-			a.seeds = append(a.seeds, x)
-		}
-	}
+	r.failedRuns = slices.DeleteFunc(r.failedRuns, func(other *result) bool { return other == x })
 }
 
 // tryToAccept reports whether the test accepts the failure of an aimed run. Of two faults, only the second can be the
@@ -118,10 +123,22 @@ func (a *aimedSearch) tryToAccept(x *result) bool {
 	list := a.runner.acceptancesOf(x, func(cause aim.Filter) bool {
 		return len(x.Faults) > 0 && a.Matches(cause, lastShot(x))
 	})
-	if list != nil {
-		a.runner.accept(x, list)
+	if list == nil {
+		return false
 	}
-	return list != nil
+
+	a.runner.accept(x)
+	kind := "a longer WaitForFaults"
+	if len(x.Faults) > 0 {
+		kind = string(lastShot(x).Kind)
+	}
+	for _, known := range list {
+		known.aimedKinds = append(known.aimedKinds, kind)
+		if known.aimedCommand == "" && len(x.Faults) > 0 {
+			known.aimedCommand = a.commandFor(x)
+		}
+	}
+	return true
 }
 
 // lastShot returns the last fault that an aimed run has had. There must be one.
@@ -142,22 +159,40 @@ func (r *runner) runSeed(t task, only seedtest.Selection) *result {
 		return x
 	}
 
-	r.accept(x, list)
-	if slices.ContainsFunc(list, func(a *acceptance) bool { return a.cause == nil }) {
-		x.Verdict, x.Reason = seedtest.Untested, acceptedSeedReason
-		return x
+	r.accept(x)
+	r.mu.Lock()
+	for _, a := range list {
+		a.seeds[x.Seed] = true
+	}
+	r.mu.Unlock()
+	if needsNoCause := r.acceptancesOf(x, func(aim.Filter) bool { return false }) != nil; needsNoCause {
+		return asAccepted(x)
 	}
 
 	rest := seedtest.Selection{}
 	for _, f := range x.Faults {
-		if !slices.ContainsFunc(list, func(a *acceptance) bool { return string(a.cause.Kind) == f.Kind }) {
+		isCause := func(a *acceptance) bool { return a.cause != nil && string(a.cause.Kind) == f.Kind }
+		if !slices.ContainsFunc(list, isCause) {
 			rest = append(rest, f.ID)
 		}
 	}
 	again := r.runSeed(t, rest)
+	if again.Verdict == seedtest.Passed && len(again.Faults) == 0 {
+		return asAccepted(again)
+	}
+
 	// Without some faults, others may not find their target.
 	again.Missed = slices.DeleteFunc(again.Missed, func(m seedtest.MissedFault) bool { return rest.Includes(m.Fault) })
 	return again
+}
+
+// asAccepted returns the result of a seed that has tested nothing but an accepted failure.
+func asAccepted(x *result) *result {
+	accepted := newResult(x.task)
+	accepted.ending = completed
+	accepted.isAccepted = true
+	accepted.Raise(seedtest.Untested, acceptedSeedReason)
+	return accepted
 }
 
 func (x *result) hasFault(kind faults.Kind) bool {
@@ -176,33 +211,24 @@ func (a *acceptance) String() string {
 func (r *runner) logAcceptances() {
 	r.t.Helper()
 	for _, a := range r.settings.accepted {
-		runs := slices.Concat(a.aimedRuns, a.seeds)
-		if len(runs) == 0 {
+		if !a.hasMatched() {
 			continue
 		}
 
 		text := fmt.Sprintf("etcdtest: accepted %v, in %s and %s: %s", a,
-			english.Count(len(a.aimedRuns), "aimed run"), english.Count(len(a.seeds), "seed"), a.reason)
-		if a.cause == nil && len(a.aimedRuns) > 0 {
-			text += "\nThe aimed faults: " + strings.Join(lastKinds(a.aimedRuns), ", ")
+			english.Count(len(a.aimedKinds), "aimed run"), english.Count(len(a.seeds), "seed"), a.reason)
+		if a.cause == nil && len(a.aimedKinds) > 0 {
+			kinds := slices.Compact(slices.Sorted(slices.Values(a.aimedKinds)))
+			text += "\nThe aimed faults: " + strings.Join(kinds, ", ")
 		}
-		first := runs[0]
-		if len(a.aimedRuns) == 0 { // seeds end in no fixed order
-			first = slices.MinFunc(a.seeds, func(x, y *result) int { return cmp.Compare(x.Seed, y.Seed) })
+		if a.aimedCommand != "" {
+			text += "\nTo repeat it: " + a.aimedCommand
+		} else if len(a.seeds) > 0 {
+			first := slices.Min(slices.Collect(maps.Keys(a.seeds)))
+			text += "\nTo repeat it: " + r.repeatCommand(gotest.SeedFlag(first))
 		}
-		gotest.Announce(r.t, text+"\nTo repeat it: "+r.commandFor(seedtest.Unshrunk(first)))
+		gotest.Announce(r.t, text)
 	}
-}
-
-// lastKinds returns the distinct kinds of the last faults of some runs, in order.
-func lastKinds(runs []*result) (kinds []string) {
-	for _, x := range runs {
-		if len(x.Faults) > 0 {
-			kinds = append(kinds, x.Faults[len(x.Faults)-1].Kind)
-		}
-	}
-	slices.Sort(kinds)
-	return slices.Compact(kinds)
 }
 
 // warnOfStaleAcceptances warns of each acceptance that no run of a test that passes has matched. A shard can't tell.
@@ -212,18 +238,35 @@ func (r *runner) warnOfStaleAcceptances() {
 		return
 	}
 	for _, a := range r.settings.accepted {
-		if len(a.aimedRuns)+len(a.seeds) == 0 {
+		if !a.hasMatched() {
 			gotest.Announce(r.t, fmt.Sprintf("etcdtest: warning: no run failed with %v. "+
 				"If that is fixed, remove it from Accept: %s", a, a.reason))
 		}
 	}
 }
 
-// acceptanceCode returns the option that accepts the failure x, or "" if that is impossible. The other runs of its group
-// have failed alike, so their faults are listed as comments.
+// acceptanceCode returns the options that accept the failure x, or "" if a test should not do that.
 func (r *runner) acceptanceCode(x *result, group []*result) (code string) {
-	isFaultFree := x.task.Plan != nil && len(x.task.Plan.Shots) == 0
-	if x.Verdict != seedtest.Failed || isFaultFree || len(x.Faults) == 0 {
+	// An aimed run can fail before its first fault, because WaitForFaults takes longer than usual.
+	hasPlannedFaults := x.task.Plan != nil && len(x.task.Plan.Shots) > 0
+	if x.Verdict != seedtest.Failed || (len(x.Faults) == 0 && !hasPlannedFaults) {
+		return ""
+	}
+
+	var patterns []string
+	for _, failure := range x.failures() {
+		if pattern := patternOf(failure); !slices.Contains(patterns, pattern) && len(patterns) < maxShownMessages {
+			patterns = append(patterns, pattern)
+			code += fmt.Sprintf("etcdtest.Accept(reason, %q%s)\n", pattern, r.causesCode(x, group))
+		}
+	}
+	return code
+}
+
+// causesCode returns the last arguments of Accept for x. The other runs of its group have failed alike, so their faults
+// are listed as comments.
+func (r *runner) causesCode(x *result, group []*result) string {
+	if len(x.Faults) == 0 {
 		return ""
 	}
 
@@ -233,20 +276,13 @@ func (r *runner) acceptanceCode(x *result, group []*result) (code string) {
 			causes = append(causes, r.causeOf(other))
 		}
 	}
-	arguments := "    " + causes[0].Code() + ",\n"
-	if others := summarizeCauses(causes[1:]); len(others) > 0 {
-		arguments += "    // These lead to the same failure. Add those that are the same finding.\n"
-		for _, cause := range others {
-			arguments += "    // " + cause.Code() + ",\n"
-		}
-	}
 
-	var patterns []string
-	for _, failure := range x.failures()[:min(len(x.failures()), maxReports)] {
-		if pattern := patternOf(failure); !slices.Contains(patterns, pattern) {
-			patterns = append(patterns, pattern)
-			code += fmt.Sprintf("etcdtest.Accept(reason, %q,\n%s)\n", pattern, arguments)
-		}
+	code := ",\n    " + causes[0].Code() + ",\n"
+	if len(causes) > 1 {
+		code += "    // These lead to the same failure. Add those that are the same finding.\n"
+	}
+	for _, cause := range summarizeCauses(causes[1:]) {
+		code += "    // " + cause.Code() + ",\n"
 	}
 	return code
 }
@@ -283,11 +319,25 @@ func summarizeCauses(causes []aim.Filter) (summary []aim.Filter) {
 var preamble = regexp.MustCompile(`^(` + silentFailure + `.*\n)?\S+\.go:\d+:\s*` +
 	`(\S+ ` + afterTheFaults + `(, except for .*?\))?: |(?s:Error Trace:.*?Error:\s*))?`)
 
+var (
+	// needsNextLine matches a first line that many different failures have, such as "Not equal:" or that of a hang.
+	needsNextLine = regexp.MustCompile(`^panic: |(:| at)$`)
+	// ownText matches the text that the caller of a testify assertion has added.
+	ownText = regexp.MustCompile(`(?m)^\s*Messages:\s*(.*)`)
+)
+
 // patternOf returns a part of a failure that other runs with the same failure are likely to have too.
 func patternOf(failure string) string {
-	const maxWords = 16
-	line, _, _ := strings.Cut(preamble.ReplaceAllString(failure, ""), "\n")
-	words := strings.Fields(number.ReplaceAllString(line, "*"))
+	const maxWords = 24
+	text, rest, _ := strings.Cut(preamble.ReplaceAllString(failure, ""), "\n")
+	if match := ownText.FindStringSubmatch(rest); match != nil {
+		text = match[1]
+	} else if needsNextLine.MatchString(strings.TrimSpace(text)) {
+		next, _, _ := strings.Cut(rest, "\n")
+		text += " " + next
+	}
+
+	words := strings.Fields(number.ReplaceAllString(text, "*"))
 	pattern := strings.Join(words[:min(len(words), maxWords)], " ")
 	if strings.Trim(pattern, "* ") == "" { // the message has only its place
 		pattern, _, _ = strings.Cut(failure, "\n")

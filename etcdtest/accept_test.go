@@ -44,6 +44,7 @@ var outerTest *testing.T
 func init() {
 	type options = []etcdtest.Option
 	losses := only(faults.LostResponse)
+	lossesAndPauses := only(faults.LostResponse, faults.ProgramPause, faults.LeaseOutage) // a pause does no harm
 	anyLoss := etcdtest.Fault{Kind: faults.LostResponse}
 	lossIn := func(function string) etcdtest.Fault {
 		return etcdtest.Fault{Kind: faults.LostResponse, At: "write", In: function}
@@ -90,12 +91,44 @@ func init() {
 			}),
 			options: options{losses, acceptBoth}, fails: true, want: []string{"panic: the disk is on fire"},
 		},
+		"hang-after-message": {
+			test: savesBoth(func(t *testing.T, what string) {
+				reportUnsaved(t, what)
+				time.Sleep(100 * time.Hour)
+			}),
+			options: options{losses, acceptBoth, etcdtest.Timeout(time.Hour)}, fails: true, slow: true,
+			want: []string{"afterwards, the test did not end"},
+		},
+		"violation-before-panic": {
+			test: func(t *testing.T, cluster *etcdtest.Cluster) {
+				savesBoth(func(*testing.T, string) {
+					cluster.Lock("file").Touch(2)
+					cluster.Lock("file").Touch(1)
+					panic("no name")
+				})(t, cluster)
+			},
+			options: options{losses, etcdtest.Accept("see #1", "panic: no", anyLoss)}, fails: true, want: []string{"the lock was lost"},
+		},
+		"log-after-fatal": {
+			test: savesBoth(func(t *testing.T, what string) {
+				defer t.Log("shutting down")
+				t.Fatalf("the %s was not saved", what)
+			}),
+			options: options{lossesAndPauses, acceptBoth}, want: []string{"accepted"},
+		},
+		"regression-test": {
+			test: unsaved, options: options{etcdtest.Only(lossIn("saveName")), acceptName}, want: []string{"accepted"},
+		},
 		"panic": {
 			test:    savesBoth(func(_ *testing.T, what string) { panic("no " + what) }),
-			options: options{losses, etcdtest.Accept("see #1", "panic: no", anyLoss)}, want: []string{"accepted"},
+			options: options{lossesAndPauses, etcdtest.Accept("see #1", "panic: no", anyLoss)}, want: []string{"accepted"},
+		},
+		"every-run": {
+			test:    savesBoth(func(_ *testing.T, what string) { panic("no " + what) }),
+			options: options{losses, etcdtest.Accept("see #1", "panic: no")}, fails: true, want: []string{"nothing was tested"},
 		},
 		"any-fault": {
-			test: unsaved, options: options{only(faults.LostResponse, faults.WatchGap, faults.ProgramPause, faults.LeaseOutage), etcdtest.Accept("see #1", "not saved")},
+			test: unsaved, options: options{lossesAndPauses, etcdtest.Accept("see #1", "not saved")},
 			want: []string{"after any fault", "The aimed faults: lost-response"},
 		},
 		"stale": {

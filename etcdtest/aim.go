@@ -62,7 +62,8 @@ type aimedSearch struct {
 	// deadline, unless it is zero, is when no more runs start.
 	deadline time.Time
 
-	runs int
+	// runs counts all runs with a plan, and acceptedRuns those with an accepted failure.
+	runs, acceptedRuns int
 	// failures has the runs that have failed, or have no verdict.
 	failures []*result
 	// obstacle says why the run without faults has ended the search, unless it has failed.
@@ -85,6 +86,9 @@ func (r *runner) aimFaults(run func(*testing.T, task) *result) {
 		if deadline, ok := r.t.Deadline(); ok { // leave most of the time to the seeds, and to later tests
 			a.limit(time.Until(deadline) / 3)
 		}
+	}
+	for _, known := range s.accepted {
+		known.aimedKinds = nil // from before a rebuild
 	}
 	r.t.Run("aimed", func(t *testing.T) {
 		r.aimed, a.run = a, func(x task) *result { return run(t, x) }
@@ -162,6 +166,7 @@ func (a *aimedSearch) runBatch(plans []aim.Plan) {
 		case x.Verdict == seedtest.Untested:
 			a.AddUntested(*x.task.Plan, x.Reason)
 		case a.tryToAccept(x):
+			a.acceptedRuns++
 			a.AddAccepted(*x.task.Plan, len(x.Faults))
 		default:
 			a.failures = append(a.failures, x)
@@ -176,7 +181,8 @@ func (a *aimedSearch) noteWarning(x *result) {
 	}
 }
 
-// formatLongWait returns a line if x has failed only because its faults made WaitForFaults take longer, and otherwise "".
+// formatLongWait returns a line if a run without faults fails like x when WaitForFaults takes as long. Otherwise it
+// returns "".
 func (a *aimedSearch) formatLongWait(x *result) string {
 	if len(x.Faults) == 0 || !a.HasWaitedLonger(x.aimed) {
 		return ""
@@ -186,6 +192,11 @@ func (a *aimedSearch) formatLongWait(x *result) string {
 	}
 	return fmt.Sprintf("It also fails without faults, if WaitForFaults takes as long (%v).\n",
 		x.aimed.Waited.Round(time.Second))
+}
+
+// commandFor returns the command that injects only the faults of a run of this search.
+func (a *aimedSearch) commandFor(x *result) string {
+	return a.runner.repeatCommand("-castaway.only=" + a.FiltersOf(x.task.Plan, x.Selection()).String())
 }
 
 func (a *aimedSearch) hasFailed() bool { return a != nil && len(a.failures) > 0 }
@@ -242,7 +253,7 @@ func (r *runner) logPass(seeds string) {
 	case a.obstacle != "":
 		gotest.Announce(r.t, "etcdtest: warning: no faults were aimed: "+a.obstacle)
 	case a.Search == nil:
-	case a.Passed() == 0 && isRegressionTest:
+	case a.Passed()+a.acceptedRuns == 0 && isRegressionTest:
 		r.t.Error("etcdtest: nothing was tested: " + a.ExplainMiss())
 	default:
 		r.t.Logf("etcdtest: %s passed.\n%s", english.Count(a.Passed(), "aimed run"), a.Table())

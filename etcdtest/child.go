@@ -69,6 +69,9 @@ func (s *settings) applyTask(t *task) {
 	}
 }
 
+// isSchedule reports whether t belongs to Explore.
+func (t *task) isSchedule() bool { return len(t.Schedules) > 0 }
+
 // sendsAllSteps reports whether each step of a seed is worth a record of its own.
 func (t *task) sendsAllSteps() bool { return t.ExpectsCrash || t.RealTime > 0 }
 
@@ -114,7 +117,7 @@ func (e ending) verdict() seedtest.Verdict {
 }
 
 // record is a message to the parent. The child writes it at once, because it may crash at any time. Each field that
-// is set replaces its earlier value, except that faults, steps, traces and lines add up.
+// is set replaces its earlier value, except that faults, steps, traces and failures add up.
 type record struct {
 	Ending    ending          `json:",omitempty"`
 	Text      string          `json:",omitempty"`
@@ -126,9 +129,12 @@ type record struct {
 	Trace     *explore.Trace  `json:",omitempty"`
 	Aimed     *aim.Trace      `json:",omitempty"`
 	Imitation *imitation      `json:",omitempty"`
-	// FailureLine is a line of t.Error or t.Fatal, and LongLease is that of the Cluster.
-	FailureLine string  `json:",omitempty"`
-	LongLease   *string `json:",omitempty"`
+	// FailureLine is a line of t.Error or t.Fatal.
+	FailureLine string `json:",omitempty"`
+	// OtherFailure is a failure that Text may not describe, because the run has several.
+	OtherFailure string `json:",omitempty"`
+	// LongLease describes a lease that is too long for a fault to outlast.
+	LongLease *string `json:",omitempty"`
 	// FailsLate is set if the test has failed after the ending was recorded.
 	FailsLate bool `json:",omitempty"`
 	// Frames has the lines that the steps of a failure may mention.
@@ -164,6 +170,8 @@ type child struct {
 	markFailed func()
 	// hasOuterFailed reports whether the test that has called Run has failed since that call.
 	hasOuterFailed func() bool
+	// failureBytes counts the lines of t.Error and t.Fatal.
+	failureBytes atomic.Int64
 	// finishing keeps abort from ending the process while the ending is being recorded.
 	finishing sync.Mutex
 	// ended is set once the ending is recorded, and returned once Run returns.
@@ -179,14 +187,14 @@ func runChild(t *testing.T, test func(*testing.T, *Cluster), s *settings) {
 
 	hadFailed := t.Failed()
 	c.hasOuterFailed = func() bool { return !hadFailed && t.Failed() }
-	if len(c.Schedules) == 0 {
+	if !c.isSchedule() {
 		goruntime.DivertFailures(t, c.sendFailureLine)
 	}
 
 	fmt.Print(beginMarker)
 	t.Run(gotest.SubtestName(c.Seed), func(t *testing.T) {
 		switch {
-		case len(c.Schedules) > 0:
+		case c.isSchedule():
 			go c.watchClock()
 			c.explore(t, test, s)
 		case c.RealTime > 0:
@@ -203,7 +211,7 @@ func runChild(t *testing.T, test func(*testing.T, *Cluster), s *settings) {
 		}
 	})
 	c.returned.Store(true)
-	if len(c.Schedules) == 0 && c.hasOuterFailed() { // for example in a goroutine, when the test's context ends
+	if !c.isSchedule() && c.hasOuterFailed() { // for example in a goroutine, when the test's context ends
 		protocol.Write(record{FailsLate: true})
 	}
 	fmt.Print(endMarker)
@@ -376,6 +384,9 @@ func (c *child) finish(e ending, text string) (hasPassed bool) {
 		r.Aimed = cluster.aimTrace()
 		r.LongLease = cluster.longLease.Load()
 		if r.Result.Verdict.IsFailure() {
+			if !c.isSchedule() && e != completed { // the test may accept the earlier failure, and not this
+				r.OtherFailure = "afterwards, " + cmp.Or(text, "the run could not be finished")
+			}
 			r.Ending, r.Text = failed, r.Result.Reason
 			c.markFailed()
 		}
@@ -428,7 +439,7 @@ func (c *child) watchClock() {
 		c.abort(stuck, "the test does not end: "+s.Text)
 	case mayBeHeldByDead && !c.Unwinds:
 		c.abort(stalledByDead, s.Text)
-	case s.IsDeadlock && !mayBeHeldByDead && len(c.Schedules) > 0: // a seed is repeated in real time instead
+	case s.IsDeadlock && !mayBeHeldByDead && c.isSchedule(): // a seed is repeated in real time instead
 		c.abort(stuck, "deadlock: "+s.Text)
 	default:
 		c.abort(stalled, s.Text)

@@ -33,8 +33,9 @@ type Cluster struct {
 	aimer *aim.Injector
 	// setupTimeout is how long the setup of users and clients waits for the end of a fault.
 	setupTimeout time.Duration
-	// imitation is nil unless this is a child process of Run. expectsPanic is task.ExpectsCrash.
-	imitation    *imitationLog
+	// imitation is nil unless this is a child process of Run.
+	imitation *imitationLog
+	// expectsPanic is set in the rerun of a panic or an exit.
 	expectsPanic bool
 	// longLease describes a lease that is too long for a fault to outlast.
 	longLease atomic.Pointer[string]

@@ -149,7 +149,7 @@ func init() {
 		},
 		"brief-watch": {
 			options: options{only(faults.Compaction, faults.LostRequest)},
-			want:    []string{"Never hit: watch k .*: no watch or read failed because of the compaction"},
+			want:    []string{"Never hit: watch k .*: the watch or the read did not fail because of the compaction"},
 			test: func(t *testing.T, cluster *etcdtest.Cluster) {
 				ctx, cancel := context.WithTimeout(t.Context(), 500*time.Millisecond)
 				defer cancel()

@@ -19,36 +19,51 @@ func (c *child) sendFailureLine(line string) {
 		return
 	}
 
-	protocol.Write(record{FailureLine: line})
+	total := c.failureBytes.Add(int64(len(line)))
+	switch {
+	case total <= maxFailureBytes:
+		protocol.Write(record{FailureLine: line})
+	case total-int64(len(line)) <= maxFailureBytes:
+		protocol.Write(record{OtherFailure: tooManyMessages})
+	default:
+		return
+	}
+
 	if cluster := c.cluster.Load(); cluster != nil && process.Current().IsDead() {
-		cluster.imitation.update(func(i *imitation) { i.HasDeadFailed = true })
+		cluster.imitation.update(func(i *imitation) { i.FailedInDeadProcess = true })
 	}
 }
 
-// maxMessages limits the distinct messages of a run, for a test that fails in a loop.
-const maxMessages = 100
+// These limit the messages of a test that fails in a loop: all their lines, and the distinct ones.
+const (
+	maxFailureBytes = 4 << 20
+	maxMessages     = 100
+	tooManyMessages = "the test has failed with further messages"
+)
 
 // splitMessages returns the messages in the lines of t.Error and t.Fatal. Of those that differ only in their numbers,
-// it keeps the first, unless the test has accepted that one and not the other.
+// it keeps the first, unless the test's acceptances tell them apart.
 func (r *runner) splitMessages(lines string) (messages []string) {
 	lines = framingLine.ReplaceAllString(lines, "")
 	starts := append(logLine.FindAllStringIndex(lines, -1), []int{len(lines)})
 
-	type group struct {
-		pattern    string
-		isAccepted bool
-	}
-	seen := map[group]bool{}
+	seen := map[string]bool{}
 	for i := range len(starts) - 1 {
 		message := strings.TrimSpace(indent.ReplaceAllString(lines[starts[i][0]:starts[i+1][0]], ""))
 		place, text, _ := strings.Cut(message, " ")
-		g := group{place + number.ReplaceAllString(text, "*"), r.mayAccept(message)}
-		if len(messages) == maxMessages && !seen[g] {
-			return append(messages, "the test has failed with further messages")
-		} else if !seen[g] {
-			seen[g] = true
-			messages = append(messages, message)
+		key := place + number.ReplaceAllString(text, "*")
+		for _, a := range r.settings.accepted {
+			key += fmt.Sprint(a.matches(message))
 		}
+
+		if seen[key] {
+			continue
+		}
+		if len(messages) == maxMessages {
+			return append(messages, tooManyMessages)
+		}
+		seen[key] = true
+		messages = append(messages, message)
 	}
 
 	// A report is about the first message, which should not be a known one.
@@ -77,26 +92,29 @@ func lastLine(output string) string {
 	return output[strings.LastIndexByte(output, '\n')+1:]
 }
 
-// failures returns everything that has failed a run: the test's messages, and then a panic, a hang or a violation.
-func (x *result) failures() []string {
-	if x.Reason == "" {
-		return x.messages
+// failures returns everything that has failed a run: the test's messages first.
+func (x *result) failures() []string { return slices.Concat(x.messages, x.failuresBesideMessages()) }
+
+// failuresBesideMessages returns the panic, the hang and the violations of a run.
+func (x *result) failuresBesideMessages() (list []string) {
+	for _, text := range append([]string{x.Reason}, x.otherFailures...) {
+		if text != "" && !slices.Contains(list, text) {
+			list = append(list, text)
+		}
 	}
-	return append(slices.Clip(x.messages), x.Reason)
+	return list
 }
 
 // formatFailures returns the lines with which a report begins.
 func (x *result) formatFailures() string {
-	const maxShown = 5
 	shown := slices.Clone(x.messages)
-	if len(shown) > maxShown {
-		shown = append(shown[:maxShown], fmt.Sprintf("and %d other messages", len(shown)-maxShown))
+	if len(shown) > maxShownMessages {
+		shown = append(shown[:maxShownMessages], fmt.Sprintf("and %d other messages", len(shown)-maxShownMessages))
 	}
-	if x.Reason != "" {
-		shown = append(shown, x.Reason)
-	}
-	return strings.Join(shown, "\n")
+	return strings.Join(append(shown, x.failuresBesideMessages()...), "\n")
 }
+
+const maxShownMessages = 5
 
 // noteRun keeps what the conclusion needs to know of any run, whatever that run was for. This way, a failure can't get
 // lost in a rerun that was only meant to explain a warning.
@@ -115,8 +133,8 @@ func (r *runner) noteRun(x *result) {
 func (r *runner) unacceptedFailure() *result {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if i := slices.IndexFunc(r.failedRuns, func(x *result) bool { return !x.isAccepted }); i >= 0 {
-		return r.failedRuns[i]
+	if len(r.failedRuns) == 0 {
+		return nil
 	}
-	return nil
+	return r.failedRuns[0]
 }

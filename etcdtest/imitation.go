@@ -25,10 +25,11 @@ type imitation struct {
 	// LostSessions counts the sessions that are ending right now, although the test has turned faults.LeaseOutage off.
 	LostSessions int
 	// Survivors has the lines at which timers keep goroutines of crashed processes going, and SkippedDefers the calls
-	// that those processes have deferred and not run. Both are set only for a failure.
+	// that those processes have deferred and not run. Finding them is slow, so they are set only if a failure has
+	// occurred or is expected.
 	Survivors, SkippedDefers []string
-	// HasDeadFailed is set if a goroutine of a crashed process has failed the test.
-	HasDeadFailed bool
+	// FailedInDeadProcess is set if a goroutine of a crashed process has failed the test.
+	FailedInDeadProcess bool
 	// DeadMutexWait has the lines that wait for a mutex of a crashed process, or is "".
 	DeadMutexWait string
 }
@@ -107,14 +108,15 @@ func (c *Cluster) examineDead() {
 var secondRegistration = regexp.MustCompile(`conflicts with pattern|multiple registrations|flag redefined|` +
 	`Reuse of exported|called twice|duplicate metrics collector|already registered|address already in use`)
 
-// hasFailedToRestart reports whether a Process has panicked or exited in a second start-up, before it could depend on etcd.
+// hasFailedToRestart reports whether a Process has panicked or exited in a second start-up, before it could depend on
+// etcd.
 func (x *result) hasFailedToRestart() bool {
 	i := x.imitation
 	return x.ending == crashed && i.HasRestarted && (i.FailedToStart || secondRegistration.MatchString(x.text))
 }
 
-// formatImitation returns a line that says how the imitation of a crash may have caused the failure of x, and what to do
-// then. It returns "" if nothing points to that.
+// formatImitation returns a line that says how the imitation of a crash may have caused the failure of x, and what to
+// do then. It returns "" if nothing points to that.
 func (x *result) formatImitation() string {
 	const keepStateInside = "create the state that it changes inside Process"
 	var observation, remedy string
@@ -125,14 +127,14 @@ func (x *result) formatImitation() string {
 	case i.DeadMutexWait != "":
 		observation = "a goroutine waits at " + i.DeadMutexWait + " for a mutex that a crashed process holds"
 		remedy = "create the mutex inside Process, or unlock it with defer"
-	case i.HasDeadFailed:
+	case i.FailedInDeadProcess:
 		observation = "a goroutine of a crashed process has failed the test"
 		remedy = "check from outside Process, and only its latest instance"
 	case len(i.Survivors) > 0:
 		observation = "a goroutine of a crashed process kept running at " + formatFew(i.Survivors)
 		remedy = keepStateInside
 	case len(i.SkippedDefers) > 0:
-		observation = "memory outside Process survives it, but it skipped " + formatFew(i.SkippedDefers)
+		observation = "a crashed process skipped the deferred call at " + formatFew(i.SkippedDefers)
 		remedy = keepStateInside
 	default:
 		return ""
@@ -150,8 +152,8 @@ func formatFew(places []string) string {
 	return strings.Join(places, " and ")
 }
 
-// isExcludedExit reports whether the only failure of x is a deliberate panic or exit at the loss of a session, which the
-// test has excluded by turning faults.LeaseOutage off.
+// isExcludedExit reports whether the only failure of x is a deliberate panic or exit at the loss of a session, which
+// the test has excluded by turning faults.LeaseOutage off.
 func (x *result) isExcludedExit() bool {
-	return x.isDeliberate && x.imitation.LostSessions > 0 && x.failure == nil && len(x.messages) == 0
+	return x.isDeliberate && x.imitation.LostSessions > 0 && len(x.failures()) == 1
 }

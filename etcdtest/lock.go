@@ -3,6 +3,7 @@ package etcdtest
 import (
 	"errors"
 	"fmt"
+	"sync/atomic"
 	"time"
 
 	"github.com/castaway-kv/castaway/etcdtest/internal/process"
@@ -18,6 +19,8 @@ type Lock struct {
 	maxToken int64
 	// maxTokenSince is when maxToken was first used.
 	maxTokenSince time.Time
+	// isViolated is set once Touch has had an old token.
+	isViolated atomic.Bool
 }
 
 // ErrStale is returned by TouchFenced if the resource has already been accessed with a higher fencing token.
@@ -39,11 +42,16 @@ func (c *Cluster) Lock(name string) *Lock {
 // must increase from one holder to the next. For a concurrency.Mutex, use mutex.Header().Revision. If a later holder
 // has already accessed the resource, [Cluster.Check] fails the test.
 func (l *Lock) Touch(token int64) {
-	if newest, since, ok := l.touch(token); !ok {
-		l.cluster.lockViolation.CompareAndSwap(nil, new(fmt.Sprintf(
-			"%s was touched with token %d, %v after the holder of token %d had touched it: "+
-				"the lock was lost, and its holder did not know it",
-			l.name, token, time.Since(since), newest)))
+	newest, since, ok := l.touch(token)
+	if ok {
+		return
+	}
+
+	violation := fmt.Sprintf("%s was touched with token %d, %v after the holder of token %d had touched it: "+
+		"the lock was lost, and its holder did not know it", l.name, token, time.Since(since), newest)
+	l.cluster.lockViolation.CompareAndSwap(nil, &violation)
+	if !l.isViolated.Swap(true) && l.cluster.imitation != nil { // a panic may follow, or another failure precede it
+		protocol.Write(record{OtherFailure: violation})
 	}
 }
 

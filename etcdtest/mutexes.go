@@ -13,28 +13,29 @@ import (
 // examineMutexes corrects the last record of a run by the waits for durable mutexes. Those don't stop the clock, so a
 // test can end in spite of them.
 func (c *child) examineMutexes(r *record) {
+	const deadlockText = "deadlock: goroutines wait for each other's mutexes at "
 	hasFailed := r.Ending.verdict().IsFailure()
 	behindDead, deadlock := stall.MutexWaits(isBlockedByDead), stall.MutexWaits(isDeadlocked)
-	isSchedule := len(c.Schedules) > 0
 	switch {
-	case behindDead != "" && !isSchedule && hasFailed && (c.Unwinds || r.Ending == failed):
-		// A rerun must not replace the failure.
+	case behindDead != "" && hasFailed && !c.isSchedule(): // a rerun must not replace the failure
 		c.cluster.Load().imitation.update(func(i *imitation) { i.DeadMutexWait = behindDead })
 	case behindDead != "" && !c.Unwinds:
 		r.Ending = stalledByDead
-	case behindDead != "" && hasFailed: // a real crash would have reset the mutex
+	case behindDead != "" && hasFailed: // in a schedule; a real crash would have reset the mutex
 		r.Ending = undecided
 		r.Text = "a goroutine waits at " + behindDead + " for a mutex that a crashed process holds. " +
 			"Create the mutex inside Process, or unlock it with defer.\n" + r.Text
 	case deadlock != "" && r.Ending == completed:
-		r.Ending, r.Text = stuck, "deadlock: goroutines wait for each other's mutexes at "+deadlock
+		r.Ending, r.Text = stuck, deadlockText+deadlock
+	case deadlock != "" && r.Ending == failed && !c.isSchedule():
+		r.OtherFailure = deadlockText + deadlock
 	default:
 		lines := stall.MutexWaits(mayBeEndless)
 		if lines == "" {
 			return
 		}
 		r.Result.Warning = "a goroutine still waits for a mutex, perhaps in a deadlock, at " + lines
-		if hasFailed && isSchedule {
+		if hasFailed && c.isSchedule() {
 			fmt.Println(r.Result.Warning)
 		}
 	}

@@ -105,7 +105,8 @@ func AimedRuns(n int) Option {
 	}
 }
 
-// Fault describes faults for [Only] and [Accept]. It has no lines, keys or times, so that it survives changes to the program.
+// Fault describes faults for [Only] and [Accept]. It has no lines, keys or times, so that it survives changes to
+// the program.
 type Fault struct {
 	Kind faults.Kind
 	// At is "read", "write", "watch", "renewal" (of a lease), "touch" (of a [Lock]) or "call" (any other request). If

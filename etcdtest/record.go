@@ -150,36 +150,25 @@ func (s *recordedStream) RecvMsg(reply any) error {
 		return err
 	}
 
+	aimer := s.client.aimer()
 	switch r := reply.(type) {
 	case *pb.LeaseKeepAliveResponse:
 		s.renewals[r.ID].End(recordedResponse(r), nil)
 		delete(s.renewals, r.ID)
 		s.client.awaitsRenewal.Store(len(s.renewals) > 0)
 		s.client.cluster.imitation.expectRenewal(s.client, r.ID, kv.TTL(r.TTL).Duration())
+		if aimer != nil {
+			aimer.Renewed(s.client.name, kv.LeaseID(r.ID), kv.TTL(r.TTL).Duration())
+		}
 	case *pb.WatchResponse:
-		s.watches.Receive(recordedWatchResponse(r))
-	}
-	s.client.informAimer(reply)
-	return nil
-}
-
-// informAimer passes on what a response of a stream says about the effect of faults.
-func (x *client) informAimer(reply any) {
-	aimer := x.aimer()
-	if aimer == nil {
-		return
-	}
-
-	switch r := reply.(type) {
-	case *pb.LeaseKeepAliveResponse:
-		aimer.Renewed(x.name, kv.LeaseID(r.ID), kv.TTL(r.TTL).Duration())
-	case *pb.WatchResponse:
-		if r.CompactRevision != 0 {
-			aimer.Compacted(x.name)
-		} else if len(r.Events) > 0 {
-			aimer.Event(x.name, string(r.Events[0].Kv.Key))
+		span := s.watches.Receive(recordedWatchResponse(r))
+		if aimer != nil && r.CompactRevision != 0 {
+			aimer.Compacted(s.client.name, span)
+		} else if aimer != nil && len(r.Events) > 0 {
+			aimer.Event(s.client.name, span)
 		}
 	}
+	return nil
 }
 
 func (s *recordedStream) recordEnd(err error) {

@@ -95,6 +95,9 @@ func (r *runner) reportUnrepeated(x *result) {
 	if x.only != nil {
 		flags = append(flags, gotest.FaultsFlag(x.only))
 	}
+	if x.isRebuilt {
+		flags = append(flags, "-castaway.rebuild")
+	}
 	report.Command = gotest.Command(r.t.Name(), flags...)
 	r.print(publish(r.t, report, x.scenario))
 }
@@ -216,7 +219,7 @@ func (r *runner) commandFor(shrunk *seedtest.Shrunk[*result]) string {
 	case x.task.Plan != nil && len(x.Faults) == 0:
 		return r.repeatCommand()
 	case x.task.Plan != nil:
-		return r.repeatCommand("-castaway.only=" + r.aimed.FiltersOf(x.task.Plan, x.Selection()).String())
+		return r.aimed.commandFor(x)
 	case len(x.Faults) < len(shrunk.Original.Faults) || shrunk.Original.only != nil:
 		return r.repeatCommand(gotest.SeedFlag(x.Seed), gotest.FaultsFlag(x.Selection()))
 	default:

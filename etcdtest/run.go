@@ -33,7 +33,8 @@ var (
 // A run fails if test fails, panics or hangs. The test counts as hanging if it exceeds the [Timeout], or computes for
 // five seconds without waiting. After the first failure, Run starts further runs for at most 30 seconds. For each
 // distinct failure, it reports the few faults that suffice to cause it, the command that repeats it, and the option
-// [Only] that keeps it as a regression test. A run that has failed always fails the test, unless [Accept] describes it.
+// [Only] that keeps it as a regression test. A run that has failed fails the test, unless [Accept] describes it, or
+// the program has exited at the loss of a lease, which the test has excluded with [Without].
 //
 // Run also fails if no run tested anything. A seed tests nothing in these cases:
 //   - The test function skipped it, or sent no request.
@@ -90,9 +91,8 @@ func (r *runner) aimAndRunSeeds() {
 	r.mayRebuild = false // the reruns for a report keep this build
 
 	if r.suite != nil && !r.needsRebuild.Load() {
-		inject.WarnOfStorm(r.suite.Conclude().Tested, r.furtherTime(), func(x *result, only seedtest.Selection) *result {
-			return r.runSeed(x.task, only)
-		})
+		rerun := func(x *result, only seedtest.Selection) *result { return r.runSeed(x.task, only) }
+		inject.WarnOfStorm(r.suite.Conclude().Tested, r.furtherTime(), rerun)
 	}
 }
 
@@ -160,7 +160,8 @@ type runner struct {
 	finished, stalls int
 	// firstFailure is when the first seed has failed.
 	firstFailure time.Time
-	// failedRuns has all child processes that have failed, and longLease is the first result.longLease of a pass.
+	// failedRuns has the child processes that have failed, until they are accepted. longLease is the first
+	// result.longLease of a pass.
 	failedRuns []*result
 	longLease  string
 }

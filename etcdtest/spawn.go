@@ -35,8 +35,12 @@ type result struct {
 	text string
 	// messages has those of t.Error and t.Fatal. Under Explore, they are in the output instead.
 	messages []string
-	// isAccepted is set if the run has failed in a way that the test accepts.
+	// otherFailures has each record.OtherFailure.
+	otherFailures []string
+	// isAccepted is set for a seed that has tested nothing but a failure that the test accepts.
 	isAccepted bool
+	// isRebuilt is set if the run has used the rebuilt test.
+	isRebuilt bool
 	// longLease describes a lease that was too long to test, or is "".
 	longLease string
 	// scenario is "" if the run was not saved.
@@ -78,6 +82,7 @@ func (r *runner) spawn(t task, only seedtest.Selection) *result {
 	t.Call = r.call
 	x := newResult(t)
 	x.only = only
+	x.isRebuilt = r.program != ""
 
 	ctx, cancel := r.childContext()
 	defer cancel()
@@ -92,7 +97,7 @@ func (r *runner) spawn(t task, only seedtest.Selection) *result {
 
 	numBegun := x.addRecords(exit.Records)
 	x.messages = r.splitMessages(failureLines(exit.Records))
-	hasFailed := len(x.messages) > 0 || x.failure != nil
+	hasFailed := len(x.messages)+len(x.otherFailures) > 0 || x.failure != nil
 	if x.ending == stalledByDead && !hasFailed {
 		return r.spawnUnwinding(t, only)
 	}
@@ -103,7 +108,11 @@ func (r *runner) spawn(t task, only seedtest.Selection) *result {
 		x.interpret(exit.Output, exit.State)
 	}
 	if hasFailed && !x.ending.verdict().IsFailure() { // what happens after a failure must not hide it
-		x.ending, x.text = failed, cmp.Or(x.failure, &earlyFailure{}).Text
+		x.otherFailures = append(x.otherFailures, "afterwards, "+cmp.Or(x.text, "the run could not be finished"))
+		x.ending, x.text = failed, ""
+	}
+	if x.ending == crashed && x.failure != nil && len(x.messages)+len(x.otherFailures) == 0 {
+		x.messages = []string{silentFailure}
 	}
 	if x.ending != completed && x.Verdict != seedtest.Bug { // the output explains more than the child could
 		x.Verdict, x.Reason = x.ending.verdict(), x.text
@@ -194,7 +203,12 @@ func (x *result) addRecords(records []record) (numBegun int) {
 		if r.FailsLate && !x.ending.verdict().IsFailure() {
 			x.ending, x.text = failed, ""
 		}
-		x.longLease = *cmp.Or(r.LongLease, &x.longLease)
+		if r.OtherFailure != "" {
+			x.otherFailures = append(x.otherFailures, r.OtherFailure)
+		}
+		if r.LongLease != nil {
+			x.longLease = *r.LongLease
+		}
 		x.failure = cmp.Or(r.Failure, x.failure)
 		x.scenario = cmp.Or(r.Scenario, x.scenario)
 		x.aimed, x.imitation = cmp.Or(r.Aimed, x.aimed), *cmp.Or(r.Imitation, &x.imitation)
@@ -239,7 +253,7 @@ func (x *result) interpret(output string, state *os.ProcessState) {
 	inside = inside[max(strings.LastIndex(inside, scheduleMarker), 0):]
 	x.outsideOutput = cleanOutput(before + after)
 
-	isSeed := len(x.task.Schedules) == 0
+	isSchedule := x.task.isSchedule()
 	untilFailure, _, _ := strings.Cut(inside, failedMarker)
 	lastPanic, panicked := goruntime.LastPanic(inside)
 	switch {
@@ -252,11 +266,11 @@ func (x *result) interpret(output string, state *os.ProcessState) {
 		inside = goruntime.BeforePanic(inside)
 	case !ended:
 		x.ending, x.text = crashed, fmt.Sprintf("the process exited during the test (%v)", state)
-		if last := lastLine(cleanOutput(inside)); isSeed && last != "" { // probably that of log.Fatal
+		if last := lastLine(cleanOutput(inside)); !isSchedule && last != "" { // probably that of log.Fatal
 			x.text += " after: " + last
 		}
-		x.isDeliberate = true
-	case isSeed && goruntime.HasRace(inside): // package testing may have added a message without the details
+		x.isDeliberate = state.Exited() // and not killed, for example for lack of memory
+	case !isSchedule && goruntime.HasRace(inside): // package testing may have added a message without the details
 		x.ending, x.text = failed, dataRace+"\n"+goruntime.RaceReport(inside)
 		x.messages = slices.DeleteFunc(x.messages, func(m string) bool { return strings.HasPrefix(m, "testing.go:") })
 	case !x.ending.verdict().IsFailure() && goruntime.HasRace(inside):
@@ -266,7 +280,7 @@ func (x *result) interpret(output string, state *os.ProcessState) {
 		x.Signature = goLine.FindAllString(x.messages[0], 1)
 	case x.ending == failed && x.text == "":
 		x.Signature = failurePlaces(untilFailure)
-		if isSeed {
+		if !isSchedule {
 			x.messages = []string{describeSilentFailure(untilFailure)}
 		}
 	case x.ending == stuck && x.stall.Loop != "":
@@ -277,7 +291,7 @@ func (x *result) interpret(output string, state *os.ProcessState) {
 		x.failsAroundRun = !state.Success() && state.ExitCode() != abortStatus
 	}
 
-	if isSeed {
+	if !isSchedule {
 		inside, _, _ = strings.Cut(inside, failedMarker)
 	}
 	x.output = cleanOutput(inside)
@@ -316,7 +330,7 @@ func (x *result) interpretPanic(p goruntime.Panic) {
 		x.ending = stalled
 		x.text = "the test calls a method of testing.T that virtual time lacks (" + p.Message +
 			"); call t.Run and t.Parallel around Run or Explore, not inside"
-	case p.Message == "wait already in progress" && len(x.task.Schedules) > 0:
+	case p.Message == "wait already in progress" && x.task.isSchedule():
 		x.ending, x.text = undecided, "the test calls synctest.Wait, which Explore needs for itself; sleep instead"
 	case x.task.Unwinds && p.Goroutine.Calls("runtime.Goexit"):
 		x.ending = undecided

@@ -80,11 +80,18 @@ type failureFilter struct {
 var failingMethod = regexp.MustCompile(`^testing\.\(\*common\)\.(Error|Fatal)f?$`)
 
 func (f failureFilter) Write(line []byte) (int, error) {
-	var counters [16]uintptr
-	callers := FromCallers(counters[:runtime.Callers(2, counters[:])])
-	if !slices.ContainsFunc(callers.Frames, func(f Frame) bool { return failingMethod.MatchString(f.Function) }) {
+	if !isInFailingMethod() {
 		return f.Writer.Write(line)
 	}
 	f.divert(string(line))
 	return len(line), nil
+}
+
+// isInFailingMethod reports whether the caller prints for Error or Fatal. Only the innermost method counts, because a
+// deferred Log runs on top of Fatal.
+func isInFailingMethod() bool {
+	var counters [16]uintptr
+	frames := FromCallers(counters[:runtime.Callers(2, counters[:])]).Frames
+	i := slices.IndexFunc(frames, func(f Frame) bool { return f.Function == "testing.(*common).log" })
+	return i >= 0 && i+1 < len(frames) && failingMethod.MatchString(frames[i+1].Function)
 }

@@ -58,8 +58,8 @@ func (f *fault) hit(format string, args ...any) (text string) {
 	return text
 }
 
-// missEffect records why f has not done what its kind is meant to test. The first reason stays.
-func (f *fault) missEffect(reason string) {
+// recordNoEffect records why f has not done what its kind is meant to test. The first reason stays.
+func (f *fault) recordNoEffect(reason string) {
 	f.locked(func() { f.noEffect = cmp.Or(f.noEffect, reason) })
 }
 
@@ -247,7 +247,6 @@ func (f *fault) crash(held *simserver.HeldCall) {
 
 func (f *fault) compactBeforeRead(held *simserver.HeldCall) {
 	f.hit("the store is compacted before %s's %v", held.Client, f.shot.Site)
-	f.expectCompaction()
 	f.sim.ExecAll("pass-revisions; compact")
 	held.Release(simserver.CallFault{})
 }
@@ -259,11 +258,9 @@ func (f *fault) cutOffAndSend(ctx context.Context, send func(context.Context) er
 		f.sleep(commitTime) // clientv3 gives up on a new session whose first renewal fails
 	}
 
-	length := f.beyondRetries()
-	if remaining := f.remainingTTLs(); len(remaining) > 0 {
-		// The rest is for the client to reconnect, and to renew the lease.
-		const renewalTime = 2 * time.Second
-		length = min(remaining[0]-min(renewalTime, remaining[0]/3), maxTimeout).Truncate(100 * time.Millisecond)
+	length, hasLease := f.safeOutage()
+	if !hasLease {
+		length = f.beyondRetries()
 	}
 	f.start(func() {
 		f.hit("%s is cut off for %v, from %v on", f.call.client.name, length, f.shot.Site)

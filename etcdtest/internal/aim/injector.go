@@ -6,6 +6,7 @@ import (
 	"errors"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
@@ -32,8 +33,12 @@ type Shot struct {
 	IsVariant bool
 	// FollowsResponse begins a pause or a lease outage when the call has succeeded, before the caller learns of that.
 	FollowsResponse bool
-	// Period is that of the site: a successor may take as long to make the same call. EventDelay is the site's too.
-	Period, EventDelay time.Duration
+	// Period is that of the site: a successor may take as long to make the same call.
+	Period time.Duration
+	// EventDelay is how long the site's watchers wait for their first event, which a gap must outlast.
+	EventDelay time.Duration
+	// NeedsLease is set if some calls of the site have a lease. A pause at another call does not test that.
+	NeedsLease bool
 	// AwaitsStandby lets a pause last for minutes, until another client acts.
 	AwaitsStandby bool
 }
@@ -78,6 +83,8 @@ type Injector struct {
 	active  context.Context // a signal, not the context of a request
 	end     context.CancelFunc
 	running sync.WaitGroup
+	// hasLongLease is set once the program has a lease that no fault outlasts.
+	hasLongLease atomic.Bool
 
 	mu    sync.Mutex
 	trace Trace
@@ -117,8 +124,8 @@ type client struct {
 	// losing has the faults that lose the messages of a site for now. onResponse is called after each success.
 	losing     map[Site]*fault
 	onResponse []func(class string)
-	// compaction is the last fault that was meant to compact a watch or a read of this client, or nil.
-	compaction   *fault
+	// compactions has the faults that are meant to compact a watcher of this client.
+	compactions  map[kv.Span]*fault
 	idleWatchers map[kv.Span]idleWatcher
 }
 
@@ -172,11 +179,13 @@ func (in *Injector) Request(ctx context.Context, name string, request any, send 
 	if ctx.Err() != nil { // it never leaves the client
 		return send(ctx)
 	}
-	err := in.sendRequest(ctx, c, in.observe(c), send)
+	f := in.observe(c)
+	err := in.sendRequest(ctx, c, f, send)
 	if err == nil {
 		in.noteResponse(c)
-	} else if errors.Is(err, rpctypes.ErrGRPCCompacted) {
-		in.Compacted(name)
+	}
+	if f != nil && f.shot.Kind == faults.Compaction && !errors.Is(err, rpctypes.ErrGRPCCompacted) {
+		f.recordNoEffect(notCompacted)
 	}
 	return err
 }
@@ -237,7 +246,8 @@ func (in *Injector) newCall(name, op, class, key string, frames []goruntime.Fram
 func (in *Injector) clientNamed(name string) *client {
 	if in.clients[name] == nil {
 		in.clients[name] = &client{
-			name: name, process: process.Current(), losing: map[Site]*fault{}, idleWatchers: map[kv.Span]idleWatcher{},
+			name: name, process: process.Current(), losing: map[Site]*fault{},
+			compactions: map[kv.Span]*fault{}, idleWatchers: map[kv.Span]idleWatcher{},
 		}
 	}
 	return in.clients[name]
@@ -362,8 +372,11 @@ func (in *Injector) Trace() *Trace {
 	defer in.mu.Unlock()
 
 	trace := in.trace
-	if in.lastHit != nil {
-		trace.NoEffect = in.lastHit.noEffect
+	if f := in.lastHit; f != nil {
+		trace.NoEffect = f.noEffect
+		if isStillSuspended := in.suspended[f.call.process] > 0; isStillSuspended && f.call.HasLease {
+			trace.NoEffect = callerStopped
+		}
 	}
 	for _, u := range in.sites {
 		trace.Sites = append(trace.Sites, *u)

@@ -34,6 +34,7 @@ func (l *lease) addClient(x *client) {
 func (in *Injector) Granted(name string, id kv.LeaseID, ttl time.Duration) {
 	c := in.newCall(name, "grant", write, "", stall.CallerFrames())
 	if ttl > outcome.MaxTTL {
+		in.hasLongLease.Store(true)
 		return
 	}
 
@@ -92,15 +93,32 @@ func (in *Injector) leasesOf(x *client) (ids []kv.LeaseID) {
 	return ids
 }
 
-// remainingTTLs returns how long each of the caller's leases lasts without a renewal, the shortest first.
-func (f *fault) remainingTTLs() (list []time.Duration) {
+// untilExpiry returns how long the last of the caller's leases lasts without a renewal.
+func (f *fault) untilExpiry() (d time.Duration) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	for _, id := range f.leasesOf(f.call.holder) {
-		list = append(list, time.Until(f.leases[id].deadline))
+		d = max(d, time.Until(f.leases[id].deadline))
 	}
-	slices.Sort(list)
-	return list
+	return d
+}
+
+// safeOutage returns how long the caller's client can be cut off without losing a lease, or false if it has none. A
+// lease that has used up half of its TTL does not count, because the client seems to have abandoned it.
+func (f *fault) safeOutage() (length time.Duration, hasLease bool) {
+	// The client needs some time to reconnect, and to renew the lease.
+	const renewalTime = 2 * time.Second
+
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	length = maxTimeout
+	for _, id := range f.leasesOf(f.call.client) {
+		if remaining := time.Until(f.leases[id].deadline); remaining >= f.leases[id].ttl/2 {
+			length = min(length, remaining-min(renewalTime, remaining/3))
+			hasLease = true
+		}
+	}
+	return length.Truncate(100 * time.Millisecond), hasLease
 }
 
 // beyondLeases returns a time in which the caller's leases expire, and others notice that.
@@ -129,9 +147,9 @@ func (f *fault) withoutRenewals(during func()) {
 			haveExpired = !slices.ContainsFunc(ids, r.Machine().Leases().Granted)
 		})
 		if len(ids) == 0 {
-			f.missEffect(noLease)
+			f.recordNoEffect(noLease)
 		} else if !haveExpired {
-			f.missEffect(leaseSurvived)
+			f.recordNoEffect(leaseSurvived)
 		}
 	})
 }

@@ -26,7 +26,7 @@ func (f *fault) suspendAndSend(ctx context.Context, send func(context.Context) e
 	}
 
 	if f.call.HasLease {
-		f.missEffect(callerStopped)
+		f.recordNoEffect(callerStopped)
 	}
 	late, cancel := context.WithTimeout(context.WithoutCancel(ctx), reactionTime)
 	defer cancel()
@@ -41,7 +41,7 @@ func (f *fault) suspendAfterResponse() {
 	defer f.finish()
 	f.suspend("after")
 	if f.call.process.IsDead() {
-		f.missEffect(callerStopped)
+		f.recordNoEffect(callerStopped)
 	}
 }
 
@@ -56,14 +56,16 @@ func (f *fault) suspend(when string) {
 	name := cmp.Or(f.call.holder.name, "a goroutine")
 	f.sim.Caption(f.hit("%s is suspended for %v %s %v", name, length, when, f.shot.Site))
 	if !f.call.HasLease {
+		if f.shot.NeedsLease {
+			f.recordNoEffect(noLease)
+		} else if f.hasLongLease.Load() {
+			f.recordNoEffect(leaseTooLong)
+		}
 		f.lastFor(length)
 		return
 	}
 
-	expiry := time.Now()
-	if remaining := f.remainingTTLs(); len(remaining) > 0 {
-		expiry = expiry.Add(remaining[len(remaining)-1])
-	}
+	expiry := time.Now().Add(f.untilExpiry())
 	f.withoutRenewals(func() {
 		f.lastFor(length)
 		if f.shot.AwaitsStandby && f.lacksSuccessor(expiry) {

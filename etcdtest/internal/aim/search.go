@@ -70,8 +70,9 @@ const (
 	// With these, the fault has found its call, but has not had its effect.
 	noEvent       = "no event came"
 	noWrite       = "no write to the watched keys fell into the gap"
-	notCompacted  = "no watch or read failed because of the compaction"
-	noLease       = "the client's leases had ended before the fault"
+	notCompacted  = "the watch or the read did not fail because of the compaction"
+	noLease       = "the client had no lease when the fault began"
+	leaseTooLong  = "a lease lasts longer than any fault"
 	leaseSurvived = "a lease did not expire"
 	callerStopped = "the caller did not go on after the pause"
 )
@@ -155,6 +156,7 @@ func (s *Search) add(earlier []Shot, u *Usage, shot Shot) {
 	shot.Site = u.Site
 	shot.Period = u.Period
 	shot.EventDelay = u.EventDelay
+	shot.NeedsLease = u.HasLease
 	shot.AwaitsStandby = s.config.Kinds.Has(faults.LongOutage) // otherwise the program may give up after some minutes
 	s.queue = append(s.queue, queuedPlan{Plan{append(slices.Clip(earlier), shot), u.Last + reactionTime}, rank})
 }
@@ -264,7 +266,7 @@ func (s *Search) addSecondFaults(first Shot, r *row, u *Usage) {
 
 	kinds := s.kindsAt(u, 1)
 	switch {
-	case isRestart, len(s.config.Only) == 2:
+	case isRestart, len(s.config.Only) == 2: // it gets all kinds
 	case r.isOriginal || !isNewCause:
 		return
 	case len(r.followedUp) > 0:

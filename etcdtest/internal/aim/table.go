@@ -12,9 +12,9 @@ import (
 	"github.com/castaway-kv/castaway/internal/english"
 )
 
-func isHit(cell string) bool { return cell == tested || cell == accepted }
+func isCovered(cell string) bool { return cell == tested || cell == accepted }
 
-func isGap(cell string) bool { return cell != "" && !isHit(cell) && cell != inOtherShard }
+func isGap(cell string) bool { return cell != "" && !isCovered(cell) && cell != inOtherShard }
 
 func (r *row) has(matches func(cell string) bool) bool {
 	return slices.ContainsFunc(slices.Collect(maps.Values(r.cells)), matches)
@@ -23,7 +23,7 @@ func (r *row) has(matches func(cell string) bool) bool {
 // isNeverHit reports whether no fault has hit a site, also in other shards as far as this one can tell.
 func (r *row) isNeverHit() bool {
 	isLate := r.has(func(cell string) bool { return cell == tooLate })
-	return !r.has(func(cell string) bool { return isHit(cell) || (cell == inOtherShard && !isLate) })
+	return !r.has(func(cell string) bool { return isCovered(cell) || (cell == inOtherShard && !isLate) })
 }
 
 // gap returns why some runs with a kind of fault have not tested a site, or "".
@@ -143,7 +143,9 @@ func (r *row) whyNeverHit(kinds []aimedKind) string {
 // formatKindsWithoutEffect returns a warning for each kind of fault that should have let a lease expire, but has had no
 // effect anywhere. The faults of watches get none, because the watch of an election often has no event at all.
 func (s *Search) formatKindsWithoutEffect() (lines []string) {
-	isWithoutEffect := func(cell string) bool { return cell == noLease || cell == leaseSurvived || cell == callerStopped }
+	isWithoutEffect := func(cell string) bool {
+		return cell == noLease || cell == leaseSurvived || cell == callerStopped
+	}
 	for _, k := range aimedKinds {
 		var cells []string
 		for _, r := range s.rows {
@@ -153,7 +155,7 @@ func (s *Search) formatKindsWithoutEffect() (lines []string) {
 		}
 
 		i := slices.IndexFunc(cells, isWithoutEffect)
-		if i >= 0 && !slices.ContainsFunc(cells, isHit) && !slices.Contains(cells, inOtherShard) {
+		if i >= 0 && !slices.ContainsFunc(cells, isCovered) && !slices.Contains(cells, inOtherShard) {
 			lines = append(lines, fmt.Sprintf("No aimed run tested %s, because %s", k.kind, cells[i]))
 		}
 	}

@@ -17,43 +17,33 @@ type idleWatcher struct {
 	created time.Time
 }
 
-// maxIdleWatchers limits the work for each event, for a client that watches many keys.
-const maxIdleWatchers = 100
-
 // Watch must be called before a client creates a watcher. lines is a result of stall.WatchCallers.
 func (in *Injector) Watch(name string, lines string, span kv.Span) {
 	c := in.newCall(name, "watch", watcher, span.Key, stall.FramesOf(lines))
 	c.Site.Lines = lines
 	f := in.observe(c)
-	in.locked(func() {
-		if len(c.client.idleWatchers) < maxIdleWatchers {
-			c.client.idleWatchers[span] = idleWatcher{c.Site, time.Now()}
-		}
-	})
+	in.locked(func() { c.client.idleWatchers[span] = idleWatcher{c.Site, time.Now()} })
 
 	if f != nil {
 		f.strikeWatch(span)
 	}
 }
 
-// Event tells the injector that a client has received an event for a key. That sets Usage.EventDelay.
-func (in *Injector) Event(name, key string) {
+// Event tells the injector that a client's watcher of a span has received an event. That sets Usage.EventDelay.
+func (in *Injector) Event(name string, span kv.Span) {
 	in.mu.Lock()
 	defer in.mu.Unlock()
-	if in.active.Err() != nil { // no gap can last until now
+	watchers := in.clientNamed(name).idleWatchers
+	w, isIdle := watchers[span]
+	delay := time.Since(w.created)
+	if !isIdle || delay < commitTime { // such an early event may be older than the watcher
 		return
 	}
 
-	watchers := in.clientNamed(name).idleWatchers
-	for span, w := range watchers {
-		delay := time.Since(w.created)
-		if !span.Contains(key) || delay < commitTime { // such an early event may be older than the watcher
-			continue
-		}
-		if u := in.sites[w.site]; u != nil && delay <= maxPeriod {
-			u.EventDelay = max(u.EventDelay, delay)
-		}
-		delete(watchers, span)
+	delete(watchers, span)
+	canBeOutlasted := in.active.Err() == nil && delay <= maxPeriod
+	if u := in.sites[w.site]; u != nil && canBeOutlasted {
+		u.EventDelay = max(u.EventDelay, delay)
 	}
 }
 
@@ -82,11 +72,11 @@ func (f *fault) strikeWatch(span kv.Span) {
 			f.strikeCluster()
 		case f.shot.IsVariant: // it is sure to miss an event, if one ever comes
 			whenHeld(simserver.Events, func(held *simserver.HeldCall) {
-				f.compactBehindWatch()
+				f.compactBehindWatch(span)
 				held.Release(simserver.CallFault{})
 			})
 		case f.sleep(time.Second):
-			f.compactBehindWatch()
+			f.compactBehindWatch(span)
 		}
 	})
 }
@@ -100,7 +90,7 @@ func (f *fault) delayCreation(held *simserver.HeldCall, span kv.Span) {
 	hasMissedWrite := false
 	f.observeLeader(func(r *replica.Replica) { hasMissedWrite = hasChanged(r, span, before) })
 	if !hasMissedWrite {
-		f.missEffect(noWrite)
+		f.recordNoEffect(noWrite)
 	}
 	held.Release(simserver.CallFault{})
 }
@@ -125,9 +115,13 @@ func (f *fault) delayWatch(held *simserver.HeldCall, length time.Duration) {
 	f.lastFor(length)
 }
 
-func (f *fault) compactBehindWatch() {
+func (f *fault) compactBehindWatch(span kv.Span) {
 	f.hit("the store is compacted while %s's %v is disconnected", f.call.client.name, f.shot.Site)
-	f.expectCompaction()
+	f.locked(func() {
+		f.noEffect = notCompacted // until the client learns of the compaction
+		f.call.client.compactions[span] = f
+	})
+
 	f.partition([]*client{f.call.client}, func() {
 		f.sim.ExecAll("disconnect " + f.call.client.name)
 		f.lastFor(reactionTime / 2)
@@ -135,18 +129,10 @@ func (f *fault) compactBehindWatch() {
 	})
 }
 
-// expectCompaction counts f as having no effect until its client learns of a compaction.
-func (f *fault) expectCompaction() {
-	f.locked(func() {
-		f.noEffect = notCompacted
-		f.call.client.compaction = f
-	})
-}
-
-// Compacted tells the injector that a watch or a read of a client has failed because of a compaction.
-func (in *Injector) Compacted(name string) {
+// Compacted tells the injector that a client's watcher of a span has been canceled because of a compaction.
+func (in *Injector) Compacted(name string, span kv.Span) {
 	in.locked(func() {
-		if f := in.clientNamed(name).compaction; f != nil {
+		if f := in.clientNamed(name).compactions[span]; f != nil {
 			f.noEffect = ""
 		}
 	})

@@ -159,12 +159,12 @@ func TimerLoops(all []goruntime.Goroutine) []string {
 }
 
 // PendingDefers returns the defer statements of the program whose calls the goroutines have yet to run. It omits those
-// that only cancel a context or stop a timer.
+// that only release a context, a timer, a mutex or something in etcd, as a real crash would too.
 func PendingDefers(all []goruntime.Goroutine) (lines []string) {
 	for _, g := range all {
 		for _, f := range programFrames(g.Frames) {
 			for _, statement := range deferredBefore(f) {
-				if !releasesTimer.MatchString(statement.Source()) {
+				if !releasesResource.MatchString(statement.Source()) {
 					lines = append(lines, formatFrame(statement))
 				}
 			}
@@ -174,7 +174,7 @@ func PendingDefers(all []goruntime.Goroutine) (lines []string) {
 	return slices.Compact(lines)
 }
 
-var releasesTimer = regexp.MustCompile(`(?i)^defer \S*(cancel\w*|(ticker|timer)\.Stop)\(\)`)
+var releasesResource = regexp.MustCompile(`([cC]ancel\w*|\.(Stop|Close|Orphan|R?Unlock|Resign|Revoke))\(`)
 
 // MutexWaits returns the lines of the program in the durable waits that match, or "" if there are none.
 func MutexWaits(matches func(*goruntime.MutexWait) bool) string {

@@ -7,6 +7,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/figure"
 	"github.com/castaway-kv/castaway/kv/watch"
 )
@@ -94,15 +95,20 @@ func (s *Stream) Create(from Origin, request watch.CreateRequest) {
 	})
 }
 
-// Receive records a response.
-func (s *Stream) Receive(response watch.Response) {
+// Receive records a response, and returns the keys of its watcher, if that is known.
+func (s *Stream) Receive(response watch.Response) (span kv.Span) {
 	s.update(func(r *Recorder) {
 		if response.Created && len(s.requested) > 0 {
 			s.created[response.ID], s.requested = s.requested[0], s.requested[1:]
 		}
 
-		switch w := s.created[response.ID]; {
-		case w == nil:
+		w := s.created[response.ID]
+		if w == nil {
+			return
+		}
+
+		span = w.request.Span
+		switch {
 		case response.Canceled:
 			s.remove(response.ID, WatchRow(response))
 		case response.Created:
@@ -116,6 +122,7 @@ func (s *Stream) Receive(response watch.Response) {
 			r.add(w.step(w.eventRow(response)))
 		}
 	})
+	return span
 }
 
 // eventRow adds to WatchRow what is unusual about a response.
