@@ -42,7 +42,8 @@ func Accept(reason, failure string, causes ...Fault) Option {
 		}
 		add := func(cause *aim.Filter) {
 			s.accepted = append(s.accepted, &acceptance{
-				reason: reason, failure: failure, matcher: matcher, cause: cause, seeds: map[uint64]bool{},
+				reason: reason, failure: failure, matcher: matcher, cause: cause,
+				seeds: map[uint64]bool{}, lines: map[string]bool{},
 			})
 		}
 
@@ -72,6 +73,8 @@ type acceptance struct {
 	aimedKinds   []string
 	aimedCommand string
 	seeds        map[uint64]bool
+	// lines has the places of the failures that have matched. runner.mu guards it too.
+	lines map[string]bool
 }
 
 func (a *acceptance) hasMatched() bool { return len(a.aimedKinds)+len(a.seeds) > 0 }
@@ -110,11 +113,22 @@ func (r *runner) acceptancesOf(x *result, hasHad func(aim.Filter) bool) (list []
 	return list
 }
 
-// accept removes x from the runs that fail the test.
-func (r *runner) accept(x *result) {
+// accept removes x from the runs that fail the test, given its acceptances.
+func (r *runner) accept(x *result, list []*acceptance) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.failedRuns = slices.DeleteFunc(r.failedRuns, func(other *result) bool { return other == x })
+
+	for _, a := range list {
+		if x.task.Plan == nil {
+			a.seeds[x.Seed] = true
+		}
+		for _, failure := range x.failures() {
+			if line := goLine.FindString(failure); line != "" && a.matches(failure) {
+				a.lines[line] = true
+			}
+		}
+	}
 }
 
 // tryToAccept reports whether the test accepts the failure of an aimed run. Of two faults, only the second can be the
@@ -127,7 +141,7 @@ func (a *aimedSearch) tryToAccept(x *result) bool {
 		return false
 	}
 
-	a.runner.accept(x)
+	a.runner.accept(x, list)
 	kind := "a longer WaitForFaults"
 	if len(x.Faults) > 0 {
 		kind = string(lastShot(x).Kind)
@@ -159,12 +173,7 @@ func (r *runner) runSeed(t task, only seedtest.Selection) *result {
 		return x
 	}
 
-	r.accept(x)
-	r.mu.Lock()
-	for _, a := range list {
-		a.seeds[x.Seed] = true
-	}
-	r.mu.Unlock()
+	r.accept(x, list)
 	if needsNoCause := r.acceptancesOf(x, func(aim.Filter) bool { return false }) != nil; needsNoCause {
 		return asAccepted(x)
 	}
@@ -228,6 +237,12 @@ func (r *runner) logAcceptances() {
 			text += "\nTo repeat it: " + r.repeatCommand(gotest.SeedFlag(first))
 		}
 		gotest.Announce(r.t, text)
+
+		if len(a.lines) > 1 {
+			gotest.Announce(r.t, fmt.Sprintf("etcdtest: warning: %v matches failures at several lines: %s. "+
+				"If those are different bugs, accept a longer part of the message.",
+				a, strings.Join(slices.Sorted(maps.Keys(a.lines)), ", ")))
+		}
 	}
 }
 
@@ -317,21 +332,27 @@ func summarizeCauses(causes []aim.Filter) (summary []aim.Filter) {
 // preamble matches the start of a message that is the same for all failures of an assertion: its place, the beginning
 // of the message of Eventually, and the stack trace of testify.
 var preamble = regexp.MustCompile(`^(` + silentFailure + `.*\n)?\S+\.go:\d+:\s*` +
-	`(\S+ ` + afterTheFaults + `(, except for .*?\))?: |(?s:Error Trace:.*?Error:\s*))?`)
+	`(\S+ ` + afterTheFaults + `(, except for .*?\))?: |(?s:` + testifyTrace + `.*?Error:\s*))?`)
+
+const testifyTrace = "Error Trace:"
 
 var (
 	// needsNextLine matches a first line that many different failures have, such as "Not equal:" or that of a hang.
 	needsNextLine = regexp.MustCompile(`^panic: |(:| at)$`)
+	plainWord     = regexp.MustCompile(`\pL+`)
 	// ownText matches the text that the caller of a testify assertion has added.
 	ownText = regexp.MustCompile(`(?m)^\s*Messages:\s*(.*)`)
 )
 
-// patternOf returns a part of a failure that other runs with the same failure are likely to have too.
+// patternOf returns a part of a failure that other runs with the same failure are likely to have too. If other
+// assertions may well have that part too, it includes the line, although the test must then follow each edit.
 func patternOf(failure string) string {
-	const maxWords = 24
+	const minWords, maxWords = 3, 24
 	text, rest, _ := strings.Cut(preamble.ReplaceAllString(failure, ""), "\n")
+	isGeneric := strings.Contains(failure, testifyTrace)
 	if match := ownText.FindStringSubmatch(rest); match != nil {
 		text = match[1]
+		isGeneric = false
 	} else if needsNextLine.MatchString(strings.TrimSpace(text)) {
 		next, _, _ := strings.Cut(rest, "\n")
 		text += " " + next
@@ -339,8 +360,10 @@ func patternOf(failure string) string {
 
 	words := strings.Fields(number.ReplaceAllString(text, "*"))
 	pattern := strings.Join(words[:min(len(words), maxWords)], " ")
-	if strings.Trim(pattern, "* ") == "" { // the message has only its place
-		pattern, _, _ = strings.Cut(failure, "\n")
+	if isGeneric || len(plainWord.FindAllString(pattern, minWords)) < minWords {
+		if place := goLine.FindString(failure); place != "" {
+			return place + ":*" + strings.TrimLeft(pattern, "*")
+		}
 	}
 	return pattern
 }

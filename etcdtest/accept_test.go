@@ -116,6 +116,13 @@ func init() {
 			}),
 			options: options{lossesAndPauses, acceptBoth}, want: []string{"accepted"},
 		},
+		"two-lines": {
+			test: savesBoth(func(t *testing.T, what string) {
+				reportUnsaved(t, what)
+				t.Error("the backup was not saved")
+			}),
+			options: options{lossesAndPauses, acceptBoth}, want: []string{"warning: .* matches failures at several lines"},
+		},
 		"regression-test": {
 			test: unsaved, options: options{etcdtest.Only(lossIn("saveName")), acceptName}, want: []string{"accepted"},
 		},

@@ -240,6 +240,9 @@ func (c *Cluster) result() inject.Result {
 	if c.sim != nil {
 		r = c.sim.Result()
 	}
+	if c.aimer != nil && r.Verdict == seedtest.Untested && len(r.Faults) > 0 {
+		r.Verdict, r.Reason = seedtest.Passed, "" // the fault has kept all requests from reaching the cluster
+	}
 
 	if c.t.Skipped() {
 		r.Raise(seedtest.Untested, "the test was skipped")

@@ -143,6 +143,23 @@ func init() {
 			test: watchesFromNow(45 * time.Second), options: options{only(faults.WatchGap)}, fails: true,
 			want: []string{"the write was missed", "watch-gap: .* is 46s late"},
 		},
+		"late-deletion": {
+			options: options{only(faults.WatchGap)}, fails: true, want: []string{"the deletion was missed", "is 31s late"},
+			test: func(t *testing.T, cluster *etcdtest.Cluster) {
+				owner := cluster.ReliableClient()
+				time.AfterFunc(time.Second, func() { _ = put(t, owner) })
+				time.AfterFunc(30*time.Second, func() { _, _ = owner.Delete(t.Context(), "k") })
+
+				ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
+				defer cancel()
+				for r := range cluster.Client().Watch(ctx, "k") {
+					if n := len(r.Events); n > 0 && r.Events[n-1].Type == clientv3.EventTypeDelete {
+						return
+					}
+				}
+				t.Error("the deletion was missed")
+			},
+		},
 		"no-write": {
 			test: watchesFromNow(5 * time.Minute), options: options{only(faults.WatchGap, faults.Compaction)},
 			want: []string{`ok +NO +watch k`, "because no write to the watched keys fell into the gap"},

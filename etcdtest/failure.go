@@ -72,7 +72,7 @@ func (r *runner) splitMessages(lines string) (messages []string) {
 }
 
 // number matches a word that probably differs between runs, such as a count, an ID or a time.
-var number = regexp.MustCompile(`\b[0-9a-f]*\d([\w.:/-]*\w)?`)
+var number = regexp.MustCompile(`\b[0-9a-fA-Z]*\d([\w.:/-]*\w)?`)
 
 const silentFailure = "the test called Fail or FailNow"
 

@@ -97,7 +97,7 @@ func (x *result) formatExit() string {
 		return ""
 	}
 
-	text := "If the program ends itself on purpose, run it in cluster.Process, and let it call cluster.Exit instead.\n"
+	text := "If the program ends itself on purpose, let it call cluster.Exit instead, within cluster.Process.\n"
 	if x.hasFault(faults.LeaseOutage) {
 		text += "If a library does that when it loses its lease, pass etcdtest.Without(faults.LeaseOutage).\n"
 	}

@@ -35,7 +35,7 @@ type Shot struct {
 	FollowsResponse bool
 	// Period is that of the site: a successor may take as long to make the same call.
 	Period time.Duration
-	// EventDelay is how long the site's watchers wait for their first event, which a gap must outlast.
+	// EventDelay is the site's FirstEvent, or its LastEvent in a variant. A gap must outlast it.
 	EventDelay time.Duration
 	// NeedsLease is set if some calls of the site have a lease. A pause at another call does not test that.
 	NeedsLease bool
@@ -125,8 +125,8 @@ type client struct {
 	losing     map[Site]*fault
 	onResponse []func(class string)
 	// compactions has the faults that are meant to compact a watcher of this client.
-	compactions  map[kv.Span]*fault
-	idleWatchers map[kv.Span]idleWatcher
+	compactions map[kv.Span]*fault
+	watchers    map[kv.Span]*openWatcher
 }
 
 // call is one call of a site.
@@ -247,7 +247,7 @@ func (in *Injector) clientNamed(name string) *client {
 	if in.clients[name] == nil {
 		in.clients[name] = &client{
 			name: name, process: process.Current(), losing: map[Site]*fault{},
-			compactions: map[kv.Span]*fault{}, idleWatchers: map[kv.Span]idleWatcher{},
+			compactions: map[kv.Span]*fault{}, watchers: map[kv.Span]*openWatcher{},
 		}
 	}
 	return in.clients[name]

@@ -116,7 +116,9 @@ func (s *Search) addFirstFaults(r *row) {
 		}
 
 		s.addForms(nil, &r.Usage, Shot{Kind: k.kind})
-		if k.hasVariant || (r.Count > 1 && k.kind != faults.LongOutage) {
+		// A program may ignore the first event of its watch, or a later one may repair the miss.
+		hasLongerGap := k.kind == faults.WatchGap && r.LastEvent > max(r.FirstEvent, reactionTime)
+		if k.hasVariant || hasLongerGap || (r.Count > 1 && k.kind != faults.LongOutage) {
 			s.addForms(nil, &r.Usage, Shot{Kind: k.kind, Skip: r.Count / 2, IsVariant: true})
 		}
 		// A regression test must not depend on which call an edit has made the first or the middle one.
@@ -155,7 +157,10 @@ func (s *Search) add(earlier []Shot, u *Usage, shot Shot) {
 	shot.ID = fmt.Sprint(len(earlier) + 1)
 	shot.Site = u.Site
 	shot.Period = u.Period
-	shot.EventDelay = u.EventDelay
+	shot.EventDelay = u.FirstEvent
+	if shot.IsVariant {
+		shot.EventDelay = u.LastEvent
+	}
 	shot.NeedsLease = u.HasLease
 	shot.AwaitsStandby = s.config.Kinds.Has(faults.LongOutage) // otherwise the program may give up after some minutes
 	s.queue = append(s.queue, queuedPlan{Plan{append(slices.Clip(earlier), shot), u.Last + reactionTime}, rank})

@@ -49,8 +49,9 @@ type Usage struct {
 	Count int
 	// First and Last are the times of those calls, since the start of the run. Period is the longest wait for a call.
 	First, Last, Period time.Duration
-	// EventDelay is the longest time that one of the site's watchers has waited for its first event.
-	EventDelay time.Duration
+	// FirstEvent and LastEvent are the longest times from the creation of one of the site's watchers until its first
+	// event, and until its last one before the end of the faults.
+	FirstEvent, LastEvent time.Duration
 	// These say which faults apply. HasLease means that the caller has a lease that a fault can outlast.
 	HasLease, HasToken, CanCrash, NeedsHistory bool
 

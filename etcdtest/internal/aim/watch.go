@@ -11,10 +11,11 @@ import (
 	"github.com/castaway-kv/castaway/replica"
 )
 
-// idleWatcher is a watcher that has had no event yet.
-type idleWatcher struct {
-	site    Site
-	created time.Time
+// openWatcher is the latest watcher of some keys.
+type openWatcher struct {
+	site     Site
+	created  time.Time
+	hasEvent bool
 }
 
 // Watch must be called before a client creates a watcher. lines is a result of stall.WatchCallers.
@@ -22,29 +23,32 @@ func (in *Injector) Watch(name string, lines string, span kv.Span) {
 	c := in.newCall(name, "watch", watcher, span.Key, stall.FramesOf(lines))
 	c.Site.Lines = lines
 	f := in.observe(c)
-	in.locked(func() { c.client.idleWatchers[span] = idleWatcher{c.Site, time.Now()} })
+	in.locked(func() { c.client.watchers[span] = &openWatcher{site: c.Site, created: time.Now()} })
 
 	if f != nil {
 		f.strikeWatch(span)
 	}
 }
 
-// Event tells the injector that a client's watcher of a span has received an event. That sets Usage.EventDelay.
+// Event tells the injector that a client's watcher of a span has received an event.
 func (in *Injector) Event(name string, span kv.Span) {
 	in.mu.Lock()
 	defer in.mu.Unlock()
-	watchers := in.clientNamed(name).idleWatchers
-	w, isIdle := watchers[span]
-	delay := time.Since(w.created)
-	if !isIdle || delay < commitTime { // such an early event may be older than the watcher
+	w := in.clientNamed(name).watchers[span]
+	if w == nil || in.sites[w.site] == nil || in.active.Err() != nil {
 		return
 	}
 
-	delete(watchers, span)
-	canBeOutlasted := in.active.Err() == nil && delay <= maxPeriod
-	if u := in.sites[w.site]; u != nil && canBeOutlasted {
-		u.EventDelay = max(u.EventDelay, delay)
+	// A very early event may be older than the watcher, and no gap outlasts a very late one.
+	u, delay := in.sites[w.site], time.Since(w.created)
+	if delay < commitTime || delay > maxPeriod {
+		return
 	}
+	if !w.hasEvent {
+		w.hasEvent = true
+		u.FirstEvent = max(u.FirstEvent, delay)
+	}
+	u.LastEvent = max(u.LastEvent, delay)
 }
 
 // strikeWatch injects a fault of the watcher of a span that is about to be created.
@@ -81,7 +85,7 @@ func (f *fault) strikeWatch(span kv.Span) {
 	})
 }
 
-// delayCreation holds back a new watcher of a span beyond the time at which it would have had its first event.
+// delayCreation holds back a new watcher of a span beyond the time at which it would have had an event.
 func (f *fault) delayCreation(held *simserver.HeldCall, span kv.Span) {
 	var before kv.Revision
 	f.observeLeader(func(r *replica.Replica) { before = r.Store().Revision() })
