@@ -169,6 +169,16 @@ type Conclusion[R Result] struct {
 func (s *Suite[R]) Conclude() (c Conclusion[R]) {
 	var warnings warningList
 	reason := "no seed ran"
+
+	// In a quiet program, the faults of a few seeds meet no traffic by chance. The user can't act on that.
+	const maxIdlePercent = 5
+	isIdle := func(r R) bool {
+		o := r.outcome()
+		return o.Verdict == Passed && o.EndedBeforeFaults && len(o.Missed) == 0
+	}
+	busy := slices.DeleteFunc(s.Results(), isIdle)
+	hasFewIdle := 100*len(busy) >= (100-maxIdlePercent)*len(s.Results())
+
 	for _, r := range s.Results() {
 		o := r.outcome()
 		verdict, why := s.Assess(r)
@@ -185,7 +195,9 @@ func (s *Suite[R]) Conclude() (c Conclusion[R]) {
 			c.Tested = append(c.Tested, r)
 			warnings.add("Passed with a warning", o.Seed, o.Warning)
 		case Untested:
-			warnings.add("Not tested", o.Seed, why)
+			if !hasFewIdle || !isIdle(r) {
+				warnings.add("Not tested", o.Seed, why)
+			}
 		default:
 		}
 	}
