@@ -22,6 +22,8 @@ import (
 // accepted only if each of its failures is, and if one of the causes has led to it:
 //   - In an aimed run, a cause must describe the last fault. If its At is "", it stands for all sites.
 //   - The faults of a seed have no sites. So the seed must pass when it is repeated without the kinds of the causes.
+//   - [faults.LeaseOutage] also stands for the other faults that let a lease expire, and in a seed,
+//     [faults.Compaction] for those that get a watch compacted.
 //   - Without causes, the failure is accepted whatever has led to it. That can hide other bugs with the same message.
 //
 // A pass lists what was accepted, and Run warns about an acceptance that no run has matched. If the first run fails,
@@ -69,7 +71,8 @@ type acceptance struct {
 	cause *aim.Filter
 
 	// The rest describes the runs that were accepted. aimedKinds has the kind of each aimed run's last fault, and
-	// aimedCommand repeats the first of those runs. runner.mu guards seeds.
+	// aimedCommand repeats the first of those runs. seeds says for each seed whether this was its only acceptance.
+	// runner.mu guards that map.
 	aimedKinds   []string
 	aimedCommand string
 	seeds        map[uint64]bool
@@ -121,7 +124,7 @@ func (r *runner) accept(x *result, list []*acceptance) {
 
 	for _, a := range list {
 		if x.task.Plan == nil {
-			a.seeds[x.Seed] = true
+			a.seeds[x.Seed] = a.seeds[x.Seed] || len(list) == 1
 		}
 		for _, failure := range x.failures() {
 			if line := goLine.FindString(failure); line != "" && a.matches(failure) {
@@ -168,15 +171,11 @@ const acceptedSeedReason = "the test fails in a way that it accepts"
 // accepted kinds. If that is a failure too, those faults were not the cause.
 func (r *runner) runSeed(t task, only seedtest.Selection) *result {
 	x := r.spawn(t, only)
-	list := r.acceptancesOf(x, func(cause aim.Filter) bool { return x.hasFault(cause.Kind) })
+	list := r.acceptancesOf(x, x.mayBeCausedBy)
 	if list == nil {
 		return x
 	}
-
 	r.accept(x, list)
-	if needsNoCause := r.acceptancesOf(x, func(aim.Filter) bool { return false }) != nil; needsNoCause {
-		return asAccepted(x)
-	}
 
 	rest := seedtest.Selection{}
 	for _, f := range x.Faults {
@@ -185,6 +184,12 @@ func (r *runner) runSeed(t task, only seedtest.Selection) *result {
 			rest = append(rest, f.ID)
 		}
 	}
+	needsNoCause := r.acceptancesOf(x, func(aim.Filter) bool { return false }) != nil
+	hasOnlyEffects := len(rest) == len(x.Faults) // then no rerun can tell the cause
+	if needsNoCause || hasOnlyEffects {
+		return asAccepted(x)
+	}
+
 	again := r.runSeed(t, rest)
 	if again.Verdict == seedtest.Passed && len(again.Faults) == 0 {
 		return asAccepted(again)
@@ -202,6 +207,32 @@ func asAccepted(x *result) *result {
 	accepted.isAccepted = true
 	accepted.Raise(seedtest.Untested, acceptedSeedReason)
 	return accepted
+}
+
+// mayBeCausedBy reports whether a seed has had a fault of the kind of a cause, or its effect.
+func (x *result) mayBeCausedBy(cause aim.Filter) bool {
+	return x.hasFault(cause.Kind) || slices.Contains(x.effects(), cause.Kind)
+}
+
+// effects returns the kinds of faults whose effect a seed has had. Many kinds can end a session, for example.
+func (x *result) effects() (kinds []faults.Kind) {
+	if x.Summary.WatchesCompacted > 0 {
+		kinds = append(kinds, faults.Compaction)
+	}
+	if x.Summary.SessionsLost > 0 {
+		kinds = append(kinds, faults.LeaseOutage)
+	}
+	return kinds
+}
+
+// spawnUnlessKnown is spawn for the reruns that look for the cause of a new failure. Without some faults, others can
+// become faults that the test accepts. Such a run counts as a pass, so that it is not reported instead.
+func (r *runner) spawnUnlessKnown(t task, only seedtest.Selection) *result {
+	x := r.spawn(t, only)
+	if t.Plan == nil && r.acceptancesOf(x, x.mayBeCausedBy) != nil {
+		x.Verdict = seedtest.Passed
+	}
+	return x
 }
 
 func (x *result) hasFault(kind faults.Kind) bool {
@@ -224,17 +255,18 @@ func (r *runner) logAcceptances() {
 			continue
 		}
 
-		text := fmt.Sprintf("etcdtest: accepted %v, in %s and %s: %s", a,
-			english.Count(len(a.aimedKinds), "aimed run"), english.Count(len(a.seeds), "seed"), a.reason)
+		seeds := english.Count(len(a.seeds), "seed")
+		if slices.Contains(slices.Collect(maps.Values(a.seeds)), false) { // another cause may have been the real one
+			seeds = "up to " + seeds
+		}
+		text := fmt.Sprintf("etcdtest: accepted %v, in %s and %s: %s",
+			a, english.Count(len(a.aimedKinds), "aimed run"), seeds, a.reason)
 		if a.cause == nil && len(a.aimedKinds) > 0 {
 			kinds := slices.Compact(slices.Sorted(slices.Values(a.aimedKinds)))
 			text += "\nThe aimed faults: " + strings.Join(kinds, ", ")
 		}
-		if a.aimedCommand != "" {
-			text += "\nTo repeat it: " + a.aimedCommand
-		} else if len(a.seeds) > 0 {
-			first := slices.Min(slices.Collect(maps.Keys(a.seeds)))
-			text += "\nTo repeat it: " + r.repeatCommand(gotest.SeedFlag(first))
+		if command := r.commandForAccepted(a); command != "" {
+			text += "\nTo repeat it: " + command
 		}
 		gotest.Announce(r.t, text)
 
@@ -244,6 +276,28 @@ func (r *runner) logAcceptances() {
 				a, strings.Join(slices.Sorted(maps.Keys(a.lines)), ", ")))
 		}
 	}
+}
+
+// commandForAccepted returns the command of a run that only a has accepted, or "" if there is none.
+func (r *runner) commandForAccepted(a *acceptance) string {
+	if a.aimedCommand != "" {
+		return a.aimedCommand
+	}
+	for _, seed := range slices.Sorted(maps.Keys(a.seeds)) {
+		if a.seeds[seed] {
+			return r.repeatCommand(gotest.SeedFlag(seed))
+		}
+	}
+	return ""
+}
+
+// formatReducedSeeds returns a line for the seeds that have passed only in their rerun, or "" if there are none.
+func formatReducedSeeds(passed []*result) string {
+	reduced := slices.DeleteFunc(slices.Clone(passed), func(x *result) bool { return x.only == nil })
+	if len(reduced) == 0 {
+		return ""
+	}
+	return fmt.Sprint("\nSeeds that passed only without their accepted faults: ", len(reduced))
 }
 
 // warnOfStaleAcceptances warns of each acceptance that no run of a test that passes has matched. A shard can't tell.
@@ -258,112 +312,4 @@ func (r *runner) warnOfStaleAcceptances() {
 				"If that is fixed, remove it from Accept: %s", a, a.reason))
 		}
 	}
-}
-
-// acceptanceCode returns the options that accept the failure x, or "" if a test should not do that.
-func (r *runner) acceptanceCode(x *result, group []*result) (code string) {
-	// An aimed run can fail before its first fault, because WaitForFaults takes longer than usual.
-	hasPlannedFaults := x.task.Plan != nil && len(x.task.Plan.Shots) > 0
-	if x.Verdict != seedtest.Failed || (len(x.Faults) == 0 && !hasPlannedFaults) {
-		return ""
-	}
-
-	var patterns []string
-	for _, failure := range x.failures() {
-		if pattern := patternOf(failure); !slices.Contains(patterns, pattern) && len(patterns) < maxShownMessages {
-			patterns = append(patterns, pattern)
-			code += fmt.Sprintf("etcdtest.Accept(reason, %q%s)\n", pattern, r.causesCode(x, group))
-		}
-	}
-	return code
-}
-
-// causesCode returns the last arguments of Accept for x. The other runs of its group have failed alike, so their faults
-// are listed as comments.
-func (r *runner) causesCode(x *result, group []*result) string {
-	if len(x.Faults) == 0 {
-		return ""
-	}
-
-	causes := []aim.Filter{r.causeOf(x)}
-	for _, other := range group {
-		if other.task.Plan != nil && len(other.Faults) > 0 && !slices.Contains(causes, r.causeOf(other)) {
-			causes = append(causes, r.causeOf(other))
-		}
-	}
-
-	code := ",\n    " + causes[0].Code() + ",\n"
-	if len(causes) > 1 {
-		code += "    // These lead to the same failure. Add those that are the same finding.\n"
-	}
-	for _, cause := range summarizeCauses(causes[1:]) {
-		code += "    // " + cause.Code() + ",\n"
-	}
-	return code
-}
-
-// causeOf returns the last fault of a run, as an argument of Accept.
-func (r *runner) causeOf(x *result) aim.Filter {
-	if x.task.Plan != nil {
-		return r.aimed.FilterOf(lastShot(x))
-	}
-	return aim.Filter{Kind: faults.Kind(x.Faults[len(x.Faults)-1].Kind)}
-}
-
-// summarizeCauses replaces the causes of a kind that has more than two by that kind alone.
-func summarizeCauses(causes []aim.Filter) (summary []aim.Filter) {
-	const maxSites = 2
-	sites := map[faults.Kind]int{}
-	for _, cause := range causes {
-		sites[cause.Kind]++
-	}
-
-	for _, cause := range causes {
-		if sites[cause.Kind] > maxSites {
-			cause = aim.Filter{Kind: cause.Kind}
-		}
-		if !slices.Contains(summary, cause) {
-			summary = append(summary, cause)
-		}
-	}
-	return summary
-}
-
-// preamble matches the start of a message that is the same for all failures of an assertion: its place, the beginning
-// of the message of Eventually, and the stack trace of testify.
-var preamble = regexp.MustCompile(`^(` + silentFailure + `.*\n)?\S+\.go:\d+:\s*` +
-	`(\S+ ` + afterTheFaults + `(, except for .*?\))?: |(?s:` + testifyTrace + `.*?Error:\s*))?`)
-
-const testifyTrace = "Error Trace:"
-
-var (
-	// needsNextLine matches a first line that many different failures have, such as "Not equal:" or that of a hang.
-	needsNextLine = regexp.MustCompile(`^panic: |(:| at)$`)
-	plainWord     = regexp.MustCompile(`\pL+`)
-	// ownText matches the text that the caller of a testify assertion has added.
-	ownText = regexp.MustCompile(`(?m)^\s*Messages:\s*(.*)`)
-)
-
-// patternOf returns a part of a failure that other runs with the same failure are likely to have too. If other
-// assertions may well have that part too, it includes the line, although the test must then follow each edit.
-func patternOf(failure string) string {
-	const minWords, maxWords = 3, 24
-	text, rest, _ := strings.Cut(preamble.ReplaceAllString(failure, ""), "\n")
-	isGeneric := strings.Contains(failure, testifyTrace)
-	if match := ownText.FindStringSubmatch(rest); match != nil {
-		text = match[1]
-		isGeneric = false
-	} else if needsNextLine.MatchString(strings.TrimSpace(text)) {
-		next, _, _ := strings.Cut(rest, "\n")
-		text += " " + next
-	}
-
-	words := strings.Fields(number.ReplaceAllString(text, "*"))
-	pattern := strings.Join(words[:min(len(words), maxWords)], " ")
-	if isGeneric || len(plainWord.FindAllString(pattern, minWords)) < minWords {
-		if place := goLine.FindString(failure); place != "" {
-			return place + ":*" + strings.TrimLeft(pattern, "*")
-		}
-	}
-	return pattern
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
+	"go.etcd.io/etcd/client/v3/concurrency"
 
 	"github.com/castaway-kv/castaway/etcdtest"
 	"github.com/castaway-kv/castaway/etcdtest/faults"
@@ -45,6 +46,7 @@ func init() {
 	type options = []etcdtest.Option
 	losses := only(faults.LostResponse)
 	lossesAndPauses := only(faults.LostResponse, faults.ProgramPause, faults.LeaseOutage) // a pause does no harm
+	expiry := etcdtest.Fault{Kind: faults.LeaseOutage}
 	anyLoss := etcdtest.Fault{Kind: faults.LostResponse}
 	lossIn := func(function string) etcdtest.Fault {
 		return etcdtest.Fault{Kind: faults.LostResponse, At: "write", In: function}
@@ -56,11 +58,15 @@ func init() {
 	for name, s := range map[string]subject{
 		"nothing": {
 			test: unsaved, options: options{losses}, fails: true,
-			want: []string{`Accept\(reason, "the name \* was not saved",\n +etcdtest.Fault.*"saveName"},\n.*\n +// etcdtest.*"saveAddress"`},
+			want: []string{`Accept\(reason, "the name \* was not saved",\n +etcdtest.Fault.*"saveName"},\n +\)`},
+		},
+		"nothing-of-two-sites": {
+			test: savesBoth(func(t *testing.T, _ string) { reportUnsaved(t, "record") }), options: options{losses}, fails: true,
+			want: []string{`Accept\(reason, .*\n +etcdtest.Fault.*"saveName"},\n.*\n +// etcdtest.*"saveAddress"`},
 		},
 		"both-sites": {
 			test: unsaved, options: options{only(faults.LostResponse, faults.SlowResponse), acceptBoth}, unwanted: "FAIL",
-			want: []string{`known +put k .*\n +known +put k`, `accepted .* after lost-response:write:saveName, in 2 aimed runs and \d seeds?: see #2`},
+			want: []string{`known +put k .*\n +known +put k`, `accepted .* after lost-response:write:saveName, in 2 aimed runs and up to \d seeds?: see #2`},
 		},
 		"other-site": {
 			test: unsaved, options: options{losses, acceptName}, fails: true, want: []string{"fails:\n.*the address 0 was not"},
@@ -115,6 +121,19 @@ func init() {
 				t.Fatalf("the %s was not saved", what)
 			}),
 			options: options{lossesAndPauses, acceptBoth}, want: []string{"accepted"},
+		},
+		"lost-session": {
+			test: func(t *testing.T, cluster *etcdtest.Cluster) {
+				client := cluster.Client()
+				session := retry(func() (*concurrency.Session, error) { return concurrency.NewSession(client, concurrency.WithTTL(15)) })
+				putForAMinute(t, cluster, func() {})
+				cluster.WaitForFaults()
+				if session.Ctx().Err() != nil {
+					t.Error("the session is lost")
+				}
+			},
+			options: options{etcdtest.Seeds(10), etcdtest.Accept("see #1", "session is lost", expiry)},
+			want:    []string{"accepted .* after lease-outage", "passed only without their accepted faults"}, slow: true,
 		},
 		"two-lines": {
 			test: savesBoth(func(t *testing.T, what string) {

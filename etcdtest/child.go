@@ -165,6 +165,8 @@ type child struct {
 	cluster atomic.Pointer[Cluster]
 	// virtualTime is the time of the simulation's last event. For schedules, it only grows with their progress.
 	virtualTime atomic.Int64
+	// seconds counts virtual time too, because the simulation has no events while all members are down.
+	seconds atomic.Int64
 	// faultsEnd is when the last fault so far ends, or else when the seed began.
 	faultsEnd  atomic.Pointer[time.Time]
 	markFailed func()
@@ -311,12 +313,22 @@ func (c *child) run(t *testing.T, test func(*testing.T, *Cluster), s *settings) 
 	})
 	// In real time, runChild enforces the limit instead.
 	if c.RealTime == 0 {
+		go c.countSeconds(ctx)
 		go awaitHang(ctx, cluster, s.timeout, func(text string) {
 			cluster.examineDead()
 			c.abort(hung, text)
 		})
 	}
 	callTest(t, test, cluster)
+}
+
+// countSeconds advances c.seconds until ctx ends.
+func (c *child) countSeconds(ctx context.Context) {
+	const offset = 11 * time.Nanosecond // avoids the instants of the program's timers
+	for ctx.Err() == nil {
+		time.Sleep(time.Second + offset)
+		c.seconds.Add(1)
+	}
 }
 
 // explore runs the schedules, until one does not pass.
@@ -425,7 +437,8 @@ const abortStatus = 3
 
 // watchClock aborts the seed if virtual time stops.
 func (c *child) watchClock() {
-	s, _ := stall.Await(context.Background(), c.virtualTime.Load, c.ended.Load)
+	progress := func() int64 { return c.virtualTime.Load() + c.seconds.Load() }
+	s, _ := stall.Await(context.Background(), progress, c.ended.Load)
 	cluster := c.cluster.Load()
 	mayBeHeldByDead := s.Cause == goruntime.Mutex && cluster != nil && cluster.hasDeadProcess()
 	if !c.ended.Load() {

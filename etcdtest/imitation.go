@@ -18,7 +18,8 @@ import (
 
 // imitation is what a child knows about those limits in its run so far.
 type imitation struct {
-	HasRestarted bool
+	// HasCrashed is set if a process is dead at a failure, and HasRestarted once the next one is due.
+	HasCrashed, HasRestarted bool
 	// FailedToStart is set if main has not returned, but ended before its first request. After a restart, that is due
 	// to what it has left outside etcd, such as global variables.
 	FailedToStart bool
@@ -99,6 +100,7 @@ func (c *Cluster) examineDead() {
 
 	dead := process.DeadGoroutines()
 	c.imitation.update(func(i *imitation) {
+		i.HasCrashed = true
 		i.Survivors = stall.TimerLoops(dead)
 		i.SkippedDefers = stall.PendingDefers(dead)
 	})

@@ -191,6 +191,11 @@ func (r *runner) reportFailure(group []*result, limit time.Duration) *seedtest.S
 		x.scenario = r.scenarioBeforeCrash(x)
 	}
 
+	hasNoCrash := func(other *result) bool { return !other.imitation.HasCrashed && !other.imitation.HasRestarted }
+	if slices.ContainsFunc(group, hasNoCrash) {
+		x.imitation = imitation{} // the same line fails without any crash
+	}
+
 	report := x.report(shrunk.String() + divergence)
 	report.Command = r.commandFor(shrunk)
 	report.Acceptance = r.acceptanceCode(x, group)
@@ -275,7 +280,7 @@ func (r *runner) shrink(failure *result, limit time.Duration) (shrunk *seedtest.
 	ctx, cancel := context.WithTimeout(context.Background(), limit)
 	defer cancel()
 	shrunk = seedtest.Shrinker[*result]{
-		Rerun:    func(only seedtest.Selection) *result { return r.spawn(rerun, only) },
+		Rerun:    func(only seedtest.Selection) *result { return r.spawnUnlessKnown(rerun, only) },
 		Suspects: failure.Selection(), Workers: gotest.Workers(), Confirmations: confirmationsOf(failure),
 	}.Shrink(ctx, failure)
 

@@ -118,7 +118,7 @@ func (r *runner) concludeWithSeeds() {
 		gotest.Announce(r.t, "etcdtest: warning: no seed was tested, because "+acceptedSeedReason)
 		r.logPass("")
 	} else if c := gotest.Conclude(r.t, "etcdtest", r.suite); c.Verdict == seedtest.Passed && !r.t.Failed() {
-		r.logPass(inject.FormatPass(c.Tested))
+		r.logPass(inject.FormatPass(c.Tested) + formatReducedSeeds(c.Tested))
 	} else if !r.t.Failed() { // go test -run has excluded the seeds
 		r.logPass("")
 	}
@@ -256,7 +256,9 @@ func (r *runner) locateStall(x *result) string {
 }
 
 // rerun repeats a seed with some of its faults.
-func (r *runner) rerun(x *result, only seedtest.Selection) *result { return r.spawn(x.task, only) }
+func (r *runner) rerun(x *result, only seedtest.Selection) *result {
+	return r.spawnUnlessKnown(x.task, only)
+}
 
 // fitsBefore reports whether another seed is likely to end before the deadline.
 func (r *runner) fitsBefore(deadline time.Time) bool {

@@ -74,9 +74,12 @@ func (list Filters) allow(index int, kind faults.Kind, u *Usage) bool {
 	return len(list) == 0 || (index < len(list) && list[index].Kind == kind && list[index].matches(u))
 }
 
-// Matches reports whether a filter describes a shot of this search.
+// Matches reports whether a filter describes a shot of this search. A lease outage also describes the other faults
+// that let the caller's leases expire.
 func (s *Search) Matches(f Filter, shot Shot) bool {
-	return f.Kind == shot.Kind && f.matches(&s.bySite[shot.Site].Usage)
+	expiresLeases := shot.NeedsLease && (shot.Kind == faults.LongOutage || shot.Kind == faults.ProgramPause)
+	hasKind := f.Kind == shot.Kind || (f.Kind == faults.LeaseOutage && expiresLeases)
+	return hasKind && f.matches(&s.bySite[shot.Site].Usage)
 }
 
 func (f Filter) matches(u *Usage) bool {
