@@ -295,15 +295,16 @@ func init() {
 			options: crashes, fails: true, want: []string{crashMayBeCause + ".*crashed process has failed the test"},
 			test: func(t *testing.T, cluster *etcdtest.Cluster) {
 				cluster.Process(func(client *clientv3.Client) {
-					watchdog := make(chan error, 1)
+					done := make(chan bool)
 					go func() {
 						select {
-						case <-watchdog:
+						case <-done:
 						case <-time.After(20 * time.Second):
 							t.Error("the put takes too long")
 						}
 					}()
-					watchdog <- put(t, client)
+					_ = put(t, client)
+					close(done)
 				})
 				cluster.WaitForFaults()
 			},

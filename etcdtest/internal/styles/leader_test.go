@@ -35,7 +35,7 @@ func (v *invoicer) lead(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	defer session.Close()
+	defer session.Close() //nolint:errcheck // the lease expires anyway
 
 	election := concurrency.NewElection(session, "leader")
 	campaign := func(ctx context.Context) error { return election.Campaign(ctx, "me") }

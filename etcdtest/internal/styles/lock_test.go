@@ -22,7 +22,7 @@ func withMutex(ctx context.Context, client *clientv3.Client, name string, ttl ti
 	if err != nil {
 		return err
 	}
-	defer session.Close()
+	defer session.Close() //nolint:errcheck // the lease expires anyway
 
 	mutex := concurrency.NewMutex(session, name)
 	if err := retry(clientv3.WithRequireLeader(session.Ctx()), mutex.Lock); err != nil {

@@ -24,7 +24,7 @@ func joinRegistry(ctx context.Context, client *clientv3.Client, isFixed bool) er
 	if err != nil {
 		return err
 	}
-	defer session.Close()
+	defer session.Close() //nolint:errcheck // the lease expires anyway
 
 	key := fmt.Sprintf("nodes/%x", session.Lease())
 	put := clientv3.OpPut(key, "up", clientv3.WithLease(session.Lease()))

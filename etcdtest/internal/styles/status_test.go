@@ -60,7 +60,7 @@ func testStatus(t *testing.T, cluster *etcdtest.Cluster, isFixed bool) {
 		job := fmt.Sprint("job/", i)
 		writer.queue = append(writer.queue, statusUpdate{job, "running"}, statusUpdate{job, "done"})
 	}
-	go every(t.Context(), 2*time.Second, writer.flush)
+	go every(t.Context(), 2*time.Second, writer.flush) //nolint:errcheck // it ends with the test
 
 	cluster.WaitForFaults()
 	time.Sleep(30 * time.Second) // a late write has taken effect by then

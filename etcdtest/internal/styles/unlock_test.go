@@ -30,7 +30,7 @@ func (j *cronJob) runOnce(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	defer session.Close()
+	defer session.Close() //nolint:errcheck // the lease expires anyway
 
 	me := fmt.Sprintf("%x", session.Lease())
 	isFree := clientv3.Compare(clientv3.CreateRevision(cronLock), "=", 0)
