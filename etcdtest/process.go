@@ -98,7 +98,7 @@ func (x *result) formatExit() string {
 	}
 
 	text := "If the program ends itself on purpose, let it call cluster.Exit instead, within cluster.Process.\n"
-	if x.hasFault(faults.LeaseOutage) {
+	if x.hasFault(faults.LeaseOutage) || x.task.isSchedule() { // a schedule does not list its faults
 		text += "If a library does that when it loses its lease, pass etcdtest.Without(faults.LeaseOutage).\n"
 	}
 	return text
