@@ -272,7 +272,7 @@ func (x *result) interpret(output string, state *os.ProcessState) {
 		x.isDeliberate = state.Exited() // and not killed, for example for lack of memory
 	case !isSchedule && goruntime.HasRace(inside): // package testing may have added a message without the details
 		x.ending, x.text = failed, dataRace+"\n"+goruntime.RaceReport(inside)
-		x.messages = slices.DeleteFunc(x.messages, func(m string) bool { return strings.HasPrefix(m, "testing.go:") })
+		x.messages = slices.DeleteFunc(x.messages, goruntime.IsRaceMessage)
 	case !x.ending.verdict().IsFailure() && goruntime.HasRace(inside):
 		x.ending, x.text = failed, dataRace
 	case x.ending == failed && x.text == "" && len(x.messages) > 0:

@@ -77,6 +77,11 @@ const raceWarning = "WARNING: DATA RACE\n"
 // HasRace reports whether the output of a process has a report of the race detector.
 func HasRace(output string) bool { return strings.Contains(output, raceWarning) }
 
+// IsRaceMessage reports whether a message of a test is the one that package testing adds after a data race.
+func IsRaceMessage(message string) bool {
+	return strings.HasSuffix(message, "race detected during execution of test")
+}
+
 // RaceReport returns the first report of the race detector in the output of a process, or "".
 func RaceReport(output string) string {
 	_, report, _ := strings.Cut(output, raceWarning)

@@ -202,7 +202,8 @@ func (s *Search) addMiss(shot Shot, reason string) {
 
 // AddAccepted records that the test has failed after some shots of a plan, in a way that it has accepted.
 func (s *Search) AddAccepted(p Plan, hits int) {
-	if last := p.Shots[len(p.Shots)-1]; hits < len(p.Shots) {
+	last := p.Shots[len(p.Shots)-1]
+	if hits < len(p.Shots) {
 		s.addMiss(last, notHit)
 	} else {
 		s.bySite[last.Site].cells[last.Kind] = accepted
