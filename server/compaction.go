@@ -204,6 +204,9 @@ func (n *Node) optionalHistory(retained kv.Revision, growth int64) optionalHisto
 	return h
 }
 
+// budget returns how large the optional history may be, which is at most half of its room.
+func (h *optionalHistory) budget() int64 { return min(historyBudget(h.required), h.room/2) }
+
 // bytesFrom returns how much optional history a compaction at a revision leaves.
 func (h *optionalHistory) bytesFrom(revision kv.Revision) int64 {
 	return h.bytes - h.store.CompactableBytes(min(revision, h.retained))
@@ -248,7 +251,7 @@ func (n *Node) planCompaction(growth int64) kv.Revision {
 	}
 	fitsQuota := history.bytes < history.room
 
-	budget := min(historyBudget(history.required), history.room/2)
+	budget := history.budget()
 	if n.config.etcdSchedule && !n.isDiskSmall() {
 		if fitsQuota { // until the write would exceed the quota, only the timer compacts
 			return 0
@@ -474,7 +477,7 @@ func (n *Node) compactEvery(interval time.Duration, noteTime func()) {
 		n.locked(func() {
 			history := n.optionalHistory(n.oldestScheduled(), 0)
 			history.room = math.MaxInt64 // a write that needs the space makes it
-			target = n.oldestNeeded(&history, historyBudget(history.required))
+			target = n.oldestNeeded(&history, history.budget())
 		})
 		_ = n.compact(context.Background(), target) // it logs its errors
 

@@ -80,7 +80,8 @@ func (n *Node) addHold(reader uint64, revision kv.Revision, terms holdTerms) {
 			if !n.holds.makeRoom(terms.maxTable) {
 				return
 			}
-			h = hold{revision: revision, budget: historyBudget(n.optionalHistory(n.oldestRetained(), 0).required)}
+			history := n.optionalHistory(n.oldestRetained(), 0)
+			h = hold{revision: revision, budget: history.budget()}
 		}
 
 		h.revision = min(h.revision, revision)
