@@ -46,8 +46,9 @@ test("the newest history stays, and takes about half of the quota at most", asyn
   await db.put("k", value);
   await repeat(50, async () => {
     const { revision } = await db.put("k", value);
-    expect(await db.get("k", { revision: revision - 1 })).toBeDefined();
-    expect((await db.status()).size).toBeLessThan(0.7 * quota);
+    const { size, compactedRevision } = await db.status(); // a read of the old revision would hold it for a while
+    expect(compactedRevision).toBeLessThan(revision);
+    expect(size).toBeLessThan(0.7 * quota);
   });
 });
 
