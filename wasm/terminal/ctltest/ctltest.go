@@ -32,6 +32,11 @@ func (b backend) Status(context.Context) (ctl.Status, error) {
 	}, nil
 }
 
+// Do returns etcd's errors as the page gets them, without the limits that Node.Do adds.
+func (b backend) Do(ctx context.Context, request kv.Request) (kv.Response, error) {
+	return frontend.Of(b.Node).Do(ctx, request)
+}
+
 func (b backend) Watch(ctx context.Context, request watch.CreateRequest, receive func(watch.Response) bool) error {
 	stream := frontend.Of(b.Node).Watch(ctx)
 	defer stream.Close()
