@@ -128,5 +128,5 @@ func (a *auditor) auditClock(t *testing.T, script []step) (finding, detail strin
 	if finding, detail := bubbled.try(treatments, script); finding != "" {
 		return finding, detail
 	}
-	return bubbled.explain(d, lateRestore, nil)
+	return bubbled.explain(d, lateRestore, treatments)
 }
