@@ -122,13 +122,19 @@ func (c *EntryCache) logEntries(
 		})
 		if e.Kind == raft.ConfigChange {
 			config, _ := raft.DecodeConfiguration(e.Data) // Detail reports the error
-			entry.Voters = raft.Names(config.Voters)
-			entry.Learners = raft.Names(config.Learners)
-			if config.Joint() {
-				entry.Voters = raft.Names(config.Outgoing) + " → " + entry.Voters
+			entry.Configuration = &Configuration{
+				Voters: numbers(config.Voters), Outgoing: numbers(config.Outgoing), Learners: numbers(config.Learners),
 			}
 		}
 		list = append(list, entry)
+	}
+	return list
+}
+
+func numbers(ids []raft.ID) []int {
+	list := make([]int, len(ids))
+	for i, id := range ids {
+		list[i] = int(id)
 	}
 	return list
 }

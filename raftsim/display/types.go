@@ -73,12 +73,18 @@ type Entry struct {
 	ShortLabel string `json:"shortLabel"`
 	// Detail describes the entry's command without abbreviation.
 	Detail string `json:"detail"`
-	// Voters lists the voters of a configuration entry, such as "S1 S2 S3". During joint consensus, it lists the old
-	// voters, " → ", and the new ones. Learners lists its learners.
-	Voters   string `json:"voters,omitempty"`
-	Learners string `json:"learners,omitempty"`
+	// Configuration is set if the entry changes the cluster's members.
+	Configuration *Configuration `json:"configuration,omitempty"`
 	// Unchanged is set for a committed request that wrote nothing, because of an error or a failed comparison.
 	Unchanged bool `json:"unchanged,omitempty"`
+}
+
+// Configuration lists the IDs of a cluster's members.
+type Configuration struct {
+	Voters []int `json:"voters"`
+	// Outgoing lists the old voters during joint consensus.
+	Outgoing []int `json:"outgoing,omitempty"`
+	Learners []int `json:"learners,omitempty"`
 }
 
 // Peer is a leader's replication progress for one follower, or one voter's response to a candidate.

@@ -3,6 +3,7 @@ package level_test
 import (
 	"fmt"
 	"math/rand/v2"
+	"reflect"
 	"regexp"
 	"slices"
 	"strings"
@@ -236,9 +237,9 @@ func (r run) findUnfairness(t *testing.T, lesson string, moves []string, before,
 	members := v.Turn.Still().Cluster.Members
 	omitsRoutine := raftplay.LevelOptions(r.Topics).OmitsRoutineReplication
 	for i, m := range members {
-		hasChanged := m.Value != before.Turn.Still().Cluster.Members[i].Value
+		hasChanged := !reflect.DeepEqual(m.Pair, before.Turn.Still().Cluster.Members[i].Pair)
 		// It is routine that a follower takes over the plan that another member has, or has had until this move.
-		hasSamePlan := func(other raftplay.Member) bool { return other.ID != m.ID && other.Value == m.Value }
+		hasSamePlan := func(other raftplay.Member) bool { return other.ID != m.ID && reflect.DeepEqual(other.Pair, m.Pair) }
 		isRoutine := slices.ContainsFunc(slices.Concat(members, before.Turn.Still().Cluster.Members), hasSamePlan)
 		isOmitted := omitsRoutine && isRoutine
 		needsSentence := slices.Contains(r.Topics, raftplay.Commits) && !isOmitted

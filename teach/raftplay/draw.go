@@ -89,17 +89,13 @@ func (r *Recorder) drawMember(v *raftsim.MemberView, now unit.Time) Member {
 		m.Term = uint64(v.Term)
 	}
 	if r.Shows(Values) {
-		value, _ := state.Value(r.world.Store(v.ID), LunchKey)
-		m.Value = formatPair(LunchKey, value)
+		m.Pair = r.drawPair(v.ID, LunchKey)
 	}
 	if r.Shows(Timers) && v.Role != raft.Leader && v.TimerUntil > v.TimerFrom {
 		m.Elapsed = int(100 * (time.Duration(now) - v.TimerFrom) / (v.TimerUntil - v.TimerFrom))
 	}
 	if r.Shows(Disks) && v.Vote != 0 {
-		m.Disk = "saved"
-		if v.UnsyncedBytes != 0 {
-			m.Disk = "not saved yet"
-		}
+		m.IsSaved = new(v.UnsyncedBytes == 0)
 	}
 	if r.Shows(Indexes) {
 		m.Commit = uint64(v.Commit)
@@ -109,6 +105,15 @@ func (r *Recorder) drawMember(v *raftsim.MemberView, now unit.Time) Member {
 		}
 	}
 	return m
+}
+
+// drawPair returns what the store of a running member contains for key.
+func (r *Recorder) drawPair(id raft.ID, key string) *Pair {
+	value, exists := state.Value(r.world.Store(id), key)
+	if !exists {
+		return &Pair{Key: Quote(key), IsMissing: true, Text: formatPair(key, "")}
+	}
+	return &Pair{Key: Quote(key), Value: Quote(value), Text: namePair(key, value)}
 }
 
 // remarks returns the notes beside a member: that it is a learner, whom it has voted for, and for a leader, how many

@@ -9,7 +9,6 @@ import (
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/display"
 	"github.com/castaway-kv/castaway/raftsim/record"
-	"github.com/castaway-kv/castaway/raftsim/state"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
@@ -71,10 +70,7 @@ func (r *Recorder) Picture() (c Cluster) {
 			m.Role = display.RolePreCandidate
 		}
 		if v.Up && r.key != "" {
-			m.Value = "no " + Quote(r.key)
-			if value, exists := state.Value(r.world.Store(id), r.key); exists {
-				m.Value = namePair(r.key, value)
-			}
+			m.Pair = r.drawPair(id, r.key)
 		}
 		c.Members = append(c.Members, m)
 	}
@@ -231,8 +227,8 @@ func (r *Recorder) label(v *raftsim.MessageView, fate Fate) (m Message) {
 		to := r.before[v.To]
 		to.ID = v.To // a new member has no state yet
 		m = r.describeRaft(flight{v.Message, r.before[v.From], to, fate})
-		if m.Tone == ToneNo && isVoteReply(v.Message) {
-			m.Detail = r.refusals[[2]raft.ID{v.From, v.To}]
+		if reason := r.refusals[[2]raft.ID{v.From, v.To}]; reason != "" && m.Tone == ToneNo && isVoteReply(v.Message) {
+			m.Details = []string{reason}
 		}
 	} else if r.Follows(v.Client) {
 		m = r.labelClientMessage(v)

@@ -3,7 +3,6 @@ package raftplay
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/castaway-kv/castaway/raft"
@@ -118,7 +117,8 @@ func (r *Recorder) describeRaft(f flight) (m Message) {
 		if message.Length == 0 {
 			return m // it only asks how much has arrived
 		}
-		m = Message{Label: "the result", Detail: fmt.Sprint("of #1 to #", message.Snapshot.Last.Index), Tone: ToneEntry}
+		m = Message{Label: "the result", Tone: ToneEntry}
+		m.Details = []string{fmt.Sprint("of #1 to #", message.Snapshot.Last.Index)}
 		if r.ExplainsSnapshots {
 			m.Label = "snapshot"
 		}
@@ -181,9 +181,11 @@ func (r *Recorder) describeElection(f *flight) Message {
 
 	switch m := f.message.(type) {
 	case *raft.RequestVote:
-		request := Message{Label: "vote?", Detail: term, Tone: ToneVote}
+		request := Message{Label: "vote?", Tone: ToneVote}
 		if r.Shows(LastEntry) {
-			request.Detail = formatLastEntry(m.Last)
+			request.Details = []string{formatLastEntry(m.Last)}
+		} else if r.Shows(Terms) {
+			request.Details = []string{term}
 		}
 		return request
 	case *raft.RequestVoteReply:
@@ -256,9 +258,9 @@ func (r *Recorder) describeAppend(f *flight, request *raft.AppendEntries) Messag
 		if r.Shows(Logs) {
 			label = formatEntries(entries)
 		}
-		return Message{Label: label, Detail: strings.Join(details, ", "), Tone: ToneEntry}
+		return Message{Label: label, Details: details, Tone: ToneEntry}
 	case r.showsHeartbeats && f.fate == delivered:
-		return Message{Label: "heartbeat", Detail: strings.Join(details, ", "), Tone: ToneEntry}
+		return Message{Label: "heartbeat", Details: details, Tone: ToneEntry}
 	case r.Shows(Reads) && (f.from.Reads > 0 || r.state(f.from.ID).Reads > 0): // before or after this step
 		return Message{Label: "do I still lead?", Tone: ToneVote}
 	case r.Shows(PreviousEntry) && hasArrived && !matches:

@@ -89,10 +89,10 @@ type Beat struct {
 type Message struct {
 	From string `json:"from"`
 	To   string `json:"to"`
-	// Detail is a second line, for which a small figure may have no room.
-	Label  string `json:"label"`
-	Detail string `json:"detail,omitempty"`
-	Tone   Tone   `json:"tone"`
+	// Details are further lines, which a small figure might have to omit.
+	Label   string   `json:"label"`
+	Details []string `json:"details,omitempty"`
+	Tone    Tone     `json:"tone"`
 	// Fate is empty if the message has arrived.
 	Fate Fate `json:"fate,omitempty"`
 	// Minor is set for background traffic, such as a heartbeat. Its arrow does not replace that of an earlier message.
@@ -156,8 +156,8 @@ type Member struct {
 	Name string       `json:"name"`
 	Role display.Role `json:"role"`
 	Term uint64       `json:"term,omitempty"`
-	// Value is that of LunchKey, or "no lunch". In the lab, it is that of the key that was written last.
-	Value string `json:"value,omitempty"`
+	// Pair is about LunchKey, or in the lab, about the key that was written last.
+	Pair *Pair `json:"pair,omitempty"`
 	// Votes is how many votes a candidate has counted.
 	Votes int `json:"votes,omitempty"`
 	// Tally says in the lab how far a candidate or a leader is from a quorum. It is nil if the member needs none.
@@ -167,9 +167,10 @@ type Member struct {
 	// Elapsed is the part of the election timeout that has passed, in percent.
 	Elapsed int     `json:"elapsed,omitempty"`
 	Log     []Entry `json:"log,omitempty"`
-	// Notes stand beside the member, such as "last vote: S2". Disk says whether all its state is "saved".
+	// Notes stand beside the member, such as "last vote: S2".
 	Notes []string `json:"notes,omitempty"`
-	Disk  string   `json:"disk,omitempty"`
+	// IsSaved says whether all its state is on disk. It is nil until the member has voted.
+	IsSaved *bool `json:"isSaved,omitempty"`
 	// SnapshotIndex is the last entry in its snapshot.
 	SnapshotIndex uint64 `json:"snapshotIndex,omitempty"`
 	// Commit is its commitIndex, Applied its lastApplied, and Peers a leader's progress.
@@ -178,6 +179,15 @@ type Member struct {
 	Peers   []display.Peer `json:"peers,omitempty"`
 	// Marked is set if a page blames the member.
 	Marked bool `json:"marked,omitempty"`
+}
+
+// Pair is what a member's store contains for one key. Key and Value are formatted with [Quote].
+type Pair struct {
+	Key       string `json:"key"`
+	Value     string `json:"value,omitempty"`
+	IsMissing bool   `json:"isMissing,omitempty"`
+	// Text is the label, such as "sushi", "x = 1", or "no lunch".
+	Text string `json:"text"`
 }
 
 // Tally counts a candidate's votes, or the saved copies of an entry that a leader knows of.

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"reflect"
 	"slices"
+	"strings"
 
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
@@ -178,8 +179,8 @@ func (r *Recorder) StepAlone() Turn {
 	still.Messages = slices.DeleteFunc(still.Messages, func(m Message) bool { return m.Fate != delivered })
 	for _, m := range still.Messages {
 		detail := ""
-		if m.Detail != "" {
-			detail = " (" + m.Detail + ")"
+		if len(m.Details) > 0 {
+			detail = " (" + strings.Join(m.Details, ", ") + ")"
 		}
 		arrival := fmt.Sprintf("%s receives “%s”%s from %s.", m.To, m.Label, detail, m.From)
 		turn.Narration = slices.Insert(turn.Narration, 0, Note{Text: arrival})

@@ -3,6 +3,7 @@ package raftplay
 import (
 	"cmp"
 	"fmt"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -112,8 +113,8 @@ func TestRandomMoves(t *testing.T) {
 func TestPictureHasOnlyItsTopics(t *testing.T) {
 	turn, _, _ := play(t, "", []Topic{Values}, "isolate S1; timeout S2; wait 1s; client Ann@S2 put lunch soup; wait 1s")
 	still := turn.Still()
-	want := Member{ID: 2, Name: "S2", Role: "follower", Value: "soup"}
-	if fmt.Sprint(still.Cluster.Members[1]) != fmt.Sprint(want) || still.Cluster.Blocked != nil || len(still.Messages) != 2 {
+	want := Member{ID: 2, Name: "S2", Role: "follower", Pair: &Pair{Key: "lunch", Value: "soup", Text: "soup"}}
+	if !reflect.DeepEqual(still.Cluster.Members[1], want) || still.Cluster.Blocked != nil || len(still.Messages) != 2 {
 		t.Errorf("got %+v", still)
 	}
 }

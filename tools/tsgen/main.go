@@ -31,7 +31,7 @@ type output struct {
 var outputs = []output{
 	{"wasm/internal/protocol", "types", []string{"Command", "Frame", "SearchCommand", "SearchState"}},
 	{"raftsim/display", "display", []string{"Member", "BlockedLink", "OpOutcome"}},
-	{"teach/raftplay", "play", []string{"Turn", "Topic"}},
+	{"teach/raftplay", "play", []string{"Turn", "Topic", "LunchKey"}},
 	{"teach/level", "level", []string{"Level", "Query", "View"}},
 	{"teach/internal/raftpage", "raft-page", []string{"Page"}},
 	{"teach/internal/lessonsgen", "checker-page", []string{"CheckerPage"}},

@@ -38,7 +38,7 @@ func newMember(m *display.Member, withLog bool) Member {
 		if len(label) > maxLabelLength {
 			label = e.ShortLabel
 		}
-		out.Log = append(out.Log, Entry{e.Index, e.Term, label, e.Voters, e.Learners})
+		out.Log = append(out.Log, Entry{e.Index, e.Term, label, e.Configuration})
 	}
 	return out
 }

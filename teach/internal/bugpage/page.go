@@ -90,11 +90,10 @@ type Member struct {
 
 // Entry holds the fields of a frame's log entry that the logs figure draws.
 type Entry struct {
-	Index    uint64 `json:"index"`
-	Term     uint64 `json:"term"`
-	Label    string `json:"label"`
-	Voters   string `json:"voters,omitempty"`
-	Learners string `json:"learners,omitempty"`
+	Index         uint64                 `json:"index"`
+	Term          uint64                 `json:"term"`
+	Label         string                 `json:"label"`
+	Configuration *display.Configuration `json:"configuration,omitempty"`
 }
 
 // Mark is a note beside a member, which may be about the entry at Index.

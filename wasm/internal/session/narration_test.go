@@ -188,6 +188,21 @@ func TestLogShowsNoWriteThatNeverHappened(t *testing.T) {
 	})
 }
 
+func TestKeysThatLookLikeOurWording(t *testing.T) {
+	withLab(t, func(l *lab) {
+		l.make("Ann type put no 1234567")
+		l.checkSays("= Every member has no = 1234567.")
+		if got := l.Cluster.Members[0].Pair; got.IsMissing || got.Key != "no" || got.Value != "1234567" {
+			l.Errorf("S1 shows %+v", got)
+		}
+
+		l.make("Ann type del no")
+		if got := l.Cluster.Members[0].Pair; !got.IsMissing {
+			l.Errorf("after the deletion, S1 shows %+v", got)
+		}
+	})
+}
+
 func TestRevisionsAreNamed(t *testing.T) {
 	withLab(t, func(l *lab) {
 		l.make("Ann type del a", "Ann type put a 1", "Ann type put a 1", "Ann type del a")

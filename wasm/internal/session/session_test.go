@@ -66,11 +66,11 @@ func TestEditedRequestWins(t *testing.T) {
 	withLab(t, func(l *lab) {
 		l.make("Ann type put lunch pizza")
 		edited := strings.Replace(l.scenario().String(), "pizza #", "soup #", 1)
-		if notice := l.do(protocol.CmdEdit, edited).Notice; notice == "" || l.Cluster.Members[0].Value != "soup" {
+		if notice := l.do(protocol.CmdEdit, edited).Notice; notice == "" || l.Cluster.Members[0].Pair.Value != "soup" {
 			l.Errorf("the notice is %q, and the run\n%s", notice, l.transcript())
 		}
 		l.do(protocol.CmdUndo, "")
-		if l.Cluster.Members[0].Value != "pizza" {
+		if l.Cluster.Members[0].Pair.Value != "pizza" {
 			l.Errorf("after Undo:\n%s", l.transcript())
 		}
 	})
@@ -139,7 +139,7 @@ func TestDropAMessageThatHasArrived(t *testing.T) {
 		drop.Time = m.Sent
 		l.must(drop)
 		l.play(100)
-		if details.Kind != "PutResponse" || l.Offers[0].Label != "Wait 5 s: Ann times out" || l.Cluster.Members[4].Value != "pizza" {
+		if details.Kind != "PutResponse" || l.Offers[0].Label != "Wait 5 s: Ann times out" || l.Cluster.Members[4].Pair.Value != "pizza" {
 			l.Errorf("%+v, %+v\n%s", details, l.Offers, l.transcript())
 		}
 		if history := l.do(protocol.CmdExport, "").Text; !strings.Contains(history, "pizza") {

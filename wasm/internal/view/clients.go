@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"iter"
 	"slices"
-	"strings"
 
 	"github.com/castaway-kv/castaway/internal/english"
 	"github.com/castaway-kv/castaway/kv"
@@ -100,9 +99,11 @@ func cardOf(r *visit.Run, client string, position int) protocol.Card {
 
 	// The newest operation comes first, so each of these keeps the first value that it gets.
 	written := ""
+	isWaiting := false
 	for op := range recentOps(w, func(name string) bool { return raftplay.DisplayName(name) == c.Name }) {
 		if c.Status == "" {
 			c.Status, c.Tone = statusOf(&op)
+			isWaiting = !op.Ended
 		}
 		value, revision := lunchIn(op.Request, op.Response)
 		written = cmp.Or(written, value)
@@ -110,7 +111,7 @@ func cardOf(r *visit.Run, client string, position int) protocol.Card {
 	}
 
 	c.Dish = nextDish(w, written, position)
-	overrideStatus(&c, r.Recorder().LostLock(c.Name))
+	overrideStatus(&c, isWaiting, r.Recorder().LostLock(c.Name))
 	return c
 }
 
@@ -128,11 +129,11 @@ func nextDish(w *raftsim.World, written string, position int) string {
 }
 
 // overrideStatus replaces the status of c, which is about its last operation, if a pause or a running command matters
-// more. A client without any status wants its next dish. hasLostLock is set if somebody else has deleted the client's
-// key of a lock or an election, which the client may not know yet.
-func overrideStatus(c *protocol.Card, hasLostLock bool) {
+// more. A client without any status wants its next dish. isWaiting is set if that operation has no response yet.
+// hasLostLock is set if somebody else has deleted the client's key of a lock or an election, which the client may not
+// know yet.
+func overrideStatus(c *protocol.Card, isWaiting, hasLostLock bool) {
 	hasForegroundJob := len(c.Jobs) > 0 && c.Jobs[0].Number == 0
-	waitsForResponse := strings.HasPrefix(c.Status, "waits") // see statusOf
 
 	switch {
 	case c.IsPaused:
@@ -152,7 +153,7 @@ func overrideStatus(c *protocol.Card, hasLostLock bool) {
 	case hasJob(c, ctl.Leading) && !hasLostLock:
 		c.Status = "is elected"
 		c.Tone = raftplay.ToneYes
-	case hasForegroundJob && !waitsForResponse:
+	case hasForegroundJob && !isWaiting:
 		c.Status = "is busy"
 		c.Tone = raftplay.ToneRequest
 	case c.Status == "":

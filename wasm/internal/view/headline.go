@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/castaway-kv/castaway/internal/english"
 	"github.com/castaway-kv/castaway/linearize"
@@ -119,22 +118,21 @@ func describeLeaders(w *raftsim.World) string {
 // leader's value, and mentions partitions and members that are down. While messages move, it only names the leader.
 func describeValues(w *raftsim.World, f *protocol.Frame) string {
 	leader := raft.Name(w.Leader())
-	var value string
-	var down, differing []string
+	pairs := map[string]raftplay.Pair{}
 	for _, m := range f.Cluster.Members {
-		if m.Name == leader {
-			value = m.Value
-		}
+		pairs[m.Name] = *cmp.Or(m.Pair, &raftplay.Pair{IsMissing: true})
 	}
+	var down, differing []string
 	for _, m := range f.Cluster.Members {
 		if m.Role == display.RoleDown {
 			down = append(down, m.Name)
-		} else if m.Value != value {
+		} else if pairs[m.Name] != pairs[leader] {
 			differing = append(differing, m.Name)
 		}
 	}
 
-	isStored := value != "" && !strings.HasPrefix(value, "no ") // a missing key is shown as "no lunch"
+	value := pairs[leader].Text
+	isStored := !pairs[leader].IsMissing
 	switch isMoving := f.Beat.Kind == protocol.BeatMove || f.Beat.Kind == protocol.BeatRealTime; {
 	case isMoving:
 		return leader + " leads."

@@ -110,6 +110,5 @@ export interface Entry {
   index: number;
   term: number;
   label: string;
-  voters?: string;
-  learners?: string;
+  configuration?: display.Configuration;
 }

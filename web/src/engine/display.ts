@@ -76,12 +76,8 @@ export interface Entry {
   shortLabel: string;
   /** Detail describes the entry's command without abbreviation. */
   detail: string;
-  /**
-   * Voters lists the voters of a configuration entry, such as "S1 S2 S3". During joint consensus, it lists the old
-   * voters, " → ", and the new ones. Learners lists its learners.
-   */
-  voters?: string;
-  learners?: string;
+  /** Configuration is set if the entry changes the cluster's members. */
+  configuration?: Configuration;
   /** Unchanged is set for a committed request that wrote nothing, because of an error or a failed comparison. */
   unchanged?: boolean;
 }
@@ -96,3 +92,11 @@ export type MemberKind =
   | "leaving"
   /** MemberOutsider is not in the Raft configuration: it has been removed, or has not been added yet. */
   | "outsider";
+
+/** Configuration lists the IDs of a cluster's members. */
+export interface Configuration {
+  voters: number[];
+  /** Outgoing lists the old voters during joint consensus. */
+  outgoing?: number[];
+  learners?: number[];
+}

@@ -38,6 +38,8 @@ export type Topic =
   /** Sides are the groups into which a partition divides the members. */
   | "sides";
 
+export const lunchKey = "lunch";
+
 /** Beat is some messages that travel together, and the cluster after their arrival. */
 export interface Beat {
   messages?: Message[];
@@ -59,9 +61,9 @@ export interface Note {
 export interface Message {
   from: string;
   to: string;
-  /** Detail is a second line, for which a small figure may have no room. */
+  /** Details are further lines, which a small figure might have to omit. */
   label: string;
-  detail?: string;
+  details?: string[];
   tone: Tone;
   /** Fate is empty if the message has arrived. */
   fate?: Fate;
@@ -105,8 +107,8 @@ export interface Member {
   name: string;
   role: display.Role;
   term?: number;
-  /** Value is that of LunchKey, or "no lunch". In the lab, it is that of the key that was written last. */
-  value?: string;
+  /** Pair is about LunchKey, or in the lab, about the key that was written last. */
+  pair?: Pair;
   /** Votes is how many votes a candidate has counted. */
   votes?: number;
   /** Tally says in the lab how far a candidate or a leader is from a quorum. It is nil if the member needs none. */
@@ -116,9 +118,10 @@ export interface Member {
   /** Elapsed is the part of the election timeout that has passed, in percent. */
   elapsed?: number;
   log?: Entry[];
-  /** Notes stand beside the member, such as "last vote: S2". Disk says whether all its state is "saved". */
+  /** Notes stand beside the member, such as "last vote: S2". */
   notes?: string[];
-  disk?: string;
+  /** IsSaved says whether all its state is on disk. It is nil until the member has voted. */
+  isSaved?: boolean;
   /** SnapshotIndex is the last entry in its snapshot. */
   snapshotIndex?: number;
   /** Commit is its commitIndex, Applied its lastApplied, and Peers a leader's progress. */
@@ -143,6 +146,15 @@ export interface Side {
   voters: number;
   /** HasQuorum is nil in a level, where the rule for quorums may be the bug that the learner is looking for. */
   hasQuorum?: boolean;
+}
+
+/** Pair is what a member's store contains for one key. Key and Value are formatted with [Quote]. */
+export interface Pair {
+  key: string;
+  value?: string;
+  isMissing?: boolean;
+  /** Text is the label, such as "sushi", "x = 1", or "no lunch". */
+  text: string;
 }
 
 /** Tally counts a candidate's votes, or the saved copies of an entry that a leader knows of. */

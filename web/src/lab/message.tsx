@@ -2,8 +2,8 @@ import type { Message } from "../engine/play";
 import type { Player } from "../shared/player";
 import { messageItems } from "./faults";
 import { Fields, openMenu } from "./menu";
-export const nameMessage = ({ from, to, label, detail }: Message) =>
-  `${from} to ${to}: ${label}${detail ? `, ${detail}` : ""}`;
+export const nameMessage = ({ from, to, label, details = [] }: Message) =>
+  `${from} to ${to}: ${[label, ...details].join(", ")}`;
 
 /** Opens the menu of a message: its name in the paper, its fields, and what can be done to it. */
 export async function openMessage(player: Player, m: Message, element: Element | null): Promise<void> {

@@ -115,9 +115,9 @@ interface RowProps {
 }
 
 function Row({ player, message, from, to, width, isFlying, isTabStop }: RowProps) {
-  const { label, detail, tone, fate, arrives = 0 } = message;
+  const { label, details, tone, fate, arrives = 0 } = message;
   const group = useRef<SVGGElement>(null);
-  const whole = detail ? `${label} · ${detail}` : label;
+  const whole = details ? `${label} · ${details.join(", ")}` : label;
   const text = textWidth(whole, 12) < (width - timeWidth) * 0.6 ? whole : label;
 
   // A label that would hide its arrow stands beside it.

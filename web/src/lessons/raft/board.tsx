@@ -33,7 +33,8 @@ export function Board({ lesson }: { lesson: Lesson }) {
     const message = hangingMessages(lesson).findLast((m) => name === `${m.from} ${m.to}`);
     const action = hasMenu ? first.short : withMember(first);
     let label = isClient ? `${name}: ${action}` : name;
-    if (message) label = `${message.label} ${message.detail ?? ""} from ${message.from} to ${message.to}`;
+    if (message)
+      label = `${message.label} ${message.details?.join(", ") ?? ""} from ${message.from} to ${message.to}`;
     const icon = moves.some((move) => move.icon === "crash") ? "crash" : first.icon;
     const isPointed = pointed.includes(name) && !menuName;
     return { name, label, icon, action, hasMenu, isOpen: name === menuName, isPointed, onTap };

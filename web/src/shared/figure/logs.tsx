@@ -1,5 +1,5 @@
 import type { ComponentChildren } from "preact";
-import type { BlockedLink, OpOutcome, Peer } from "../../engine/display";
+import type { BlockedLink, Configuration, OpOutcome, Peer } from "../../engine/display";
 import { termClass } from "../term";
 import { type LogEntry, type LogRow, layOutPartitions, visibleIndexes } from "./logs-layout";
 
@@ -273,8 +273,8 @@ function EntryBox(props: { entry: LogEntry; committed: boolean; small: boolean |
   );
   return (
     <span class={kind} title={entry.detail}>
-      {entry.voters && <Configuration voters={entry.voters} learners={entry.learners} term={term} />}
-      <span class={entry.voters ? "logs-narrow" : undefined}>
+      {entry.configuration && <ConfigurationLines {...entry.configuration} term={term} />}
+      <span class={entry.configuration ? "logs-narrow" : undefined}>
         {term}
         <b>{entry.unchanged ? <s>{entry.label}</s> : entry.label}</b>
       </span>
@@ -283,36 +283,43 @@ function EntryBox(props: { entry: LogEntry; committed: boolean; small: boolean |
 }
 
 /** The two lines of a configuration entry: its voters, and the new voters, the learners or else the term. */
-function Configuration(props: { voters: string; learners: string | undefined; term: ComponentChildren }) {
-  const [voters = "", next] = props.voters.split(" → ");
+function ConfigurationLines({
+  voters,
+  outgoing,
+  learners,
+  term,
+}: Configuration & { term: ComponentChildren }) {
+  // Five names wouldn't fit into an entry, so these lines list numbers.
   return (
     <span class="logs-wide">
-      {!next && !props.learners && props.term}
-      <b class="logs-voters">{`{${numbers(voters)}}`}</b>
-      {next && <b class="logs-voters">{`+{${numbers(next)}}`}</b>}
-      {!next && props.learners && <small>learner {numbers(props.learners)}</small>}
+      {!outgoing && !learners && term}
+      <b class="logs-voters">{`{${(outgoing ?? voters).join()}}`}</b>
+      {outgoing && <b class="logs-voters">{`+{${voters.join()}}`}</b>}
+      {!outgoing && learners && <small>learner {learners.join()}</small>}
     </span>
   );
 }
 
-/** Lists members by number, as in "1,2,3", because five names don't fit into an entry. */
-const numbers = (names: string) => names.replaceAll("S", "").replaceAll(" ", ",");
+function describeConfiguration({ voters, outgoing, learners }: Configuration): string {
+  const names = (ids: number[]) => ids.map((id) => `S${id}`).join(" ");
+  const text = outgoing ? `joint: ${names(outgoing)} → ${names(voters)}` : `voters ${names(voters)}`;
+  return learners ? `${text}; ${learners.length > 1 ? "learners" : "learner"} ${names(learners)}` : text;
+}
 
 /** Spells out the configuration entries at `indexes`, for which a narrow figure has no room in its logs. */
 function ConfigurationList({ rows, indexes }: { rows: readonly LogRow[]; indexes: number[] }) {
   const entries = rows
-    .flatMap((row) => row.log.filter((e) => e.voters && e.label && indexes.includes(e.index)))
+    .flatMap((row) => row.log.filter((e) => e.configuration && e.label && indexes.includes(e.index)))
     .filter((e, i, all) => all.findIndex((x) => x.index === e.index && x.term === e.term) === i)
     .sort((a, b) => a.index - b.index || a.term - b.term);
   if (entries.length === 0) return null;
   return (
     <ul class="logs-configurations">
-      {entries.map(({ index, term, voters = "", learners }) => (
+      {entries.map(({ index, term, configuration }) => (
         <li key={`${index} ${term}`}>
           <b class={termClass(term)}>entry {index}</b>
           {entries.some((e) => e.index === index && e.term !== term) && `in term ${term}: `}
-          {voters.includes("→") ? "joint:" : "voters"} {voters}
-          {learners && `; ${learners.includes(" ") ? "learners" : "learner"} ${learners}`}
+          {configuration && describeConfiguration(configuration)}
         </li>
       ))}
     </ul>

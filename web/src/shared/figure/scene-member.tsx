@@ -1,5 +1,5 @@
 import type { ComponentChild } from "preact";
-import type { Member } from "../../engine/play";
+import { lunchKey, type Member, type Pair } from "../../engine/play";
 import { px } from "../geometry";
 import { termClass } from "../term";
 import { Pill, sizeOf, translate } from "./arrows";
@@ -18,7 +18,7 @@ export function savingSignOf(member: Shape): Shape {
 /** A member with what the lesson has introduced: its lunch, its term, and a dot for each vote or copy. */
 export function SceneMember(props: { member: Member; shape: Shape; voters: number; prefersDish?: boolean }) {
   const { member, shape, voters, prefersDish } = props;
-  const { name, role, term, value, votes } = member;
+  const { name, role, term, pair, votes } = member;
   const tally = member.tally ?? (votes ? { count: votes, voters } : undefined);
   const radius = shape.width / 2;
   const small = smallFontOf(shape);
@@ -33,10 +33,10 @@ export function SceneMember(props: { member: Member; shape: Shape; voters: numbe
       ),
     });
 
-  addText(name, Math.max(12, radius * (value ? 0.26 : 0.36)), 700);
-  const dish = dishes[value ?? ""];
+  addText(name, Math.max(12, radius * (pair ? 0.26 : 0.36)), 700);
+  const dish = pair && dishOf(pair);
   // The dots take the place of the value, unless the member is large enough for both.
-  const showsValue = value && radius >= (tally ? 42 : 20) && !votes;
+  const showsValue = pair && radius >= (tally ? 42 : 20) && !votes;
   if (dish && showsValue && (prefersDish || radius >= (term ? 54 : 36))) {
     const fullScale = radius / (prefersDish ? 58 : term ? 80 : 66);
     const scale = tally ? fullScale * 0.75 : fullScale;
@@ -52,12 +52,12 @@ export function SceneMember(props: { member: Member; shape: Shape; voters: numbe
   if (showsValue && !(dish && prefersDish)) {
     const size = Math.max(11.5, radius * 0.27);
     addText(
-      shorten(value, Math.floor((radius * (radius < 29 ? 1.4 : 1.78)) / textWidth("x", size))),
+      shorten(pair, Math.floor((radius * (radius < 29 ? 1.4 : 1.78)) / textWidth("x", size))),
       size,
-      value.startsWith("no ") ? 450 : 700,
+      pair.isMissing ? 450 : 700,
     );
   }
-  if (term && radius >= (value || tally ? 29 : 23)) addText(`term ${term}`, small, 450);
+  if (term && radius >= (pair || tally ? 29 : 23)) addText(`term ${term}`, small, 450);
   if (role === "down" && radius >= 20) addText("down", small, 450);
   if (tally) {
     const pitch = Math.min(small, (radius * (member.tally ? 1.05 : 0.95)) / tally.voters);
@@ -99,9 +99,13 @@ function Dots(props: { count: number; voters: number; quorum?: number; pitch: nu
 }
 
 /** Returns "x = 19", or only the value if that is too long, or else its beginning. */
-function shorten(pair: string, length: number): string {
-  const value = pair.startsWith("no ") ? "none" : pair.replace(/^.*? = /, "");
-  return [pair, value].find((text) => text.length <= length) ?? `${value.slice(0, length - 2)}…`;
+function shorten({ text, value = "none" }: Pair, length: number): string {
+  const beginning = [...value].slice(0, length - 2).join("");
+  return [text, value].find((label) => label.length <= length) ?? `${beginning}…`;
+}
+
+function dishOf({ key, value = "" }: Pair) {
+  return key === lunchKey && Object.hasOwn(dishes, value) ? dishes[value] : undefined;
 }
 
 /** The colours of the terms, without the red one, which would look like harm. */

@@ -214,7 +214,7 @@ function arrowsOf(
     const isBlocked = cluster.blocked?.some((l) => l.from === idOf(last.from) && l.to === idOf(last.to));
     const lostAt = last.fate === "lost" ? (isBlocked ? 0.48 : 0.9) : undefined;
     const dotted = last.fate === "in flight";
-    const labels = [[last.label, ...(last.detail?.split(", ") ?? [])], [last.label]];
+    const labels = [[last.label, ...(last.details ?? [])], [last.label]];
     const target = targets?.find(({ name }) => name === key);
 
     // A response can turn out to be wrong after it has arrived.
@@ -310,16 +310,22 @@ function Heartbeats({ flying, now, router }: { flying: readonly Message[]; now: 
   return <path class="f-heartbeats" d={dots.join("")} />;
 }
 
-function describeSide({ running, voters, hasQuorum }: Side): string {
+/** Returns the labels for one side of a partition, longest first. */
+function labelsOfSide({ running, voters, hasQuorum }: Side): string[] {
   const count = `${running} of ${voters}`;
-  return hasQuorum === undefined ? count : `${count}: ${hasQuorum ? "a" : "no"} quorum`;
+  const quorum = hasQuorum ? "a quorum" : "no quorum";
+  return hasQuorum === undefined ? [count] : [`${count}: ${quorum}`, quorum, count];
+}
+
+function describeDisk({ isSaved }: Member): string {
+  if (isSaved === undefined) return "";
+  return isSaved ? "saved" : "not saved yet";
 }
 
 /** The cuts between the sides of a partition, and what each side can do. */
 function Sides({ cluster, layout: { sides = [], fontSize } }: { cluster: Cluster; layout: SceneLayout }) {
   return sides.map(({ left, right, top, bottom }, i) => {
     const side = cluster.sides?.[i] as Side;
-    const labels = [describeSide(side), ...describeSide(side).split(": ").toReversed()];
     return (
       <g key={i}>
         {sides.some((other) => other.left < left) && (
@@ -334,7 +340,7 @@ function Sides({ cluster, layout: { sides = [], fontSize } }: { cluster: Cluster
           y={px(bottom + 17)}
           font-size={fontSize}
         >
-          {labels.find((text) => textWidth(text, fontSize) < right - left)}
+          {labelsOfSide(side).find((text) => textWidth(text, fontSize) < right - left)}
         </text>
       </g>
     );
@@ -347,7 +353,7 @@ type PlacedNote = Shape & { member: Member; lines: string[] };
 /** Puts each member's notes beside it: away from the center, and if possible from all arrows. */
 function placeNotes(cluster: Cluster, layout: SceneLayout, arrows: Arrow[], signs: Shape[]): PlacedNote[] {
   const { router, fontSize } = layout;
-  if (!cluster.members.some((m) => m.notes || m.disk)) return [];
+  if (!cluster.members.some((m) => m.notes || describeDisk(m))) return [];
   const lineDots = arrows.flatMap((a) => {
     const curve = router.route(a.from, a.to);
     return curve ? samplesOf(curve).map((p) => circleAt(p, 2)) : [];
@@ -358,13 +364,13 @@ function placeNotes(cluster: Cluster, layout: SceneLayout, arrows: Arrow[], sign
   const linePattern = hasRoom ? /\S.{0,15}(?= |$)|\S+/g : /\S.{0,8}(?= |$)|\S+/g;
 
   const placed: PlacedNote[] = [];
-  for (const member of cluster.members.filter((m) => m.notes || m.disk)) {
+  for (const member of cluster.members.filter((m) => m.notes || describeDisk(m))) {
     const shape = router.shapes.get(member.name) as Shape;
     const placeLines = (lines: string[]) => {
-      const widths = [...lines, `icon${member.disk ?? ""}`].map((line) => textWidth(line, fontSize));
+      const widths = [...lines, `icon${describeDisk(member)}`].map((line) => textWidth(line, fontSize));
       const size = {
         width: Math.max(...widths),
-        height: fontSize * 1.25 * (lines.length + (member.disk ? 1.2 : 0)),
+        height: fontSize * 1.25 * (lines.length + (describeDisk(member) ? 1.2 : 0)),
       };
       const boxes = router.placesBeside(shape, size, [...signs, ...placed]);
       const box = boxes.find((b) => router.isFree(b, lineDots)) ?? boxes[0];
@@ -382,7 +388,8 @@ function placeNotes(cluster: Cluster, layout: SceneLayout, arrows: Arrow[], sign
 }
 
 function MemberNote({ note, size }: { note: PlacedNote; size: number }) {
-  const { disk, marked } = note.member;
+  const { isSaved, marked } = note.member;
+  const disk = describeDisk(note.member);
   return (
     <g font-size={size} transform={translate({ x: note.x, y: note.y - note.height / 2 })}>
       {note.lines.map((line, i) => (
@@ -392,7 +399,7 @@ function MemberNote({ note, size }: { note: PlacedNote; size: number }) {
       ))}
       {disk && (
         <g
-          class={`f-disk ${disk === "saved" ? "yes" : "no"}`}
+          class={`f-disk ${isSaved ? "yes" : "no"}`}
           transform={translate({ x: 11 - textWidth(disk, size) / 2, y: note.height - size * 0.3 })}
         >
           <path d="M-20-11a7 3 0 0 0 14 0a7 3 0 0 0-14 0v11a7 3 0 0 0 14 0v-11" />
@@ -417,9 +424,9 @@ function describeCluster({ members, clients = [], blocked = [], sides = [] }: Cl
     !m.notes?.includes(m.tally?.text ?? "") && m.tally?.text,
     m.isSaving && "is saving",
     m.term && `term ${m.term}`,
-    m.value,
+    m.pair?.text,
     ...(m.notes ?? []),
-    m.disk,
+    describeDisk(m),
     m.snapshotIndex && `snapshot of #1 to #${m.snapshotIndex}`,
     ...(m.log ?? []).map(
       (e) =>
@@ -434,7 +441,7 @@ function describeCluster({ members, clients = [], blocked = [], sides = [] }: Cl
   return [
     ...members.map(ofMember),
     ...ofClients,
-    ...sides.map((side) => [`One side has S${side.members.join(" S")}`, describeSide(side)]),
+    ...sides.map((side) => [`One side has S${side.members.join(" S")}`, labelsOfSide(side)[0]]),
   ]
     .map((parts) => `${parts.filter(Boolean).join(", ")}.`)
     .join(" ");
@@ -443,7 +450,7 @@ function describeCluster({ members, clients = [], blocked = [], sides = [] }: Cl
 /** Returns the arrows of a move, for screen readers. */
 export function describeMessages(messages: readonly Message[]): string {
   const sentences = messages.map(
-    (m) => `${m.from} to ${m.to}: ${[m.label, m.detail, m.fate].filter(Boolean).join(", ")}.`,
+    (m) => `${m.from} to ${m.to}: ${[m.label, ...(m.details ?? []), m.fate].filter(Boolean).join(", ")}.`,
   );
   return [...new Set(sentences)].join(" ");
 }
