@@ -75,6 +75,6 @@ func (p *position) checkWinner() {
 		lesson = "6"
 	}
 	text := "You have found the problem of lesson " + lesson + ": " + raft.Name(p.wrongWinner) +
-		" leads, but lacks a write that was declared safe. This lesson is about another problem."
+		" leads, but lacks a committed write. This lesson is about another problem."
 	p.later = laterProblem{text: text, isFinal: true}
 }

@@ -37,8 +37,7 @@
 //     the current turn. For example, "Ann asks S1" is withdrawn when Ann gets her response.
 //   - A fact is news if it has not been reported yet; see factSet.
 //
-// The sentences use the lessons' words: a leader has a "crown", a committed entry is "safe", and a member's "plan" is
-// its value of [LunchKey].
+// The sentences use the lessons' words: a leader has a "crown", and a member's "plan" is its value of [LunchKey].
 //
 // In the narrate files, a describe method adds sentences to the current turn, and a format or name function only
 // returns text. In messages.go, a describe method returns the arrow for a message.

@@ -266,9 +266,9 @@ func (r *Recorder) describeAppend(f *flight, request *raft.AppendEntries) Messag
 	case r.Shows(PreviousEntry) && hasArrived && !matches:
 		return Message{Label: formatPosition(request.Prev) + "?", Tone: ToneEntry}
 	case r.Shows(Commits) && commits:
-		label := "it’s safe"
+		label := "committed"
 		if r.Shows(Logs) {
-			label = fmt.Sprintf("#%d is safe", min(request.Commit, f.from.Last.Index))
+			label = fmt.Sprintf("#%d committed", min(request.Commit, f.from.Last.Index))
 		}
 		return heartbeat(label, !r.Shows(Indexes))
 	case r.Shows(Timers) && f.to.Up:

@@ -202,7 +202,7 @@ func (r *Recorder) describeErasure(removed []raft.Entry) {
 		if HasSucceeded(&op) {
 			r.add("But %s was told OK for %s.", DisplayName(op.Name), r.nameWrite(request)).Tone = ToneNo
 		} else if !op.Effect.Applied && r.world.Violation() == nil {
-			r.add("That is safe: %s was never told OK for %s.", DisplayName(op.Name), r.nameWrite(request))
+			r.add("That breaks no promise: %s was never told OK for %s.", DisplayName(op.Name), r.nameWrite(request))
 		}
 	}
 }
@@ -366,8 +366,9 @@ func (r *Recorder) describeMissedCommit(follower, leader raft.ID, commit raft.In
 		return
 	}
 
-	if safe := r.entriesBetween(leader, known, commit); r.listEntries(safe) != "" {
-		r.addAbout(follower, "does not hear that "+r.formatSafe(safe), "don’t hear that "+r.formatSafe(safe))
+	if missed := r.entriesBetween(leader, known, commit); r.listEntries(missed) != "" {
+		news := r.formatCommitted(missed)
+		r.addAbout(follower, "does not hear that "+news, "don’t hear that "+news)
 	}
 }
 
@@ -396,7 +397,7 @@ func (r *Recorder) describeApplied(e *trace.Event) {
 	theirs, ok := r.entry(m.Leader, e.Index)
 	differsFromLeader := ok && theirs.Data != own.Data
 	if value := r.listEntries([]raft.Entry{own}); differsFromLeader && value != "" {
-		r.add("%s hears that #%d is safe, and takes that to mean %s.", raft.Name(e.Member), e.Index, value)
+		r.add("%s hears that #%d is committed, and takes that to mean %s.", raft.Name(e.Member), e.Index, value)
 	}
 }
 
@@ -431,16 +432,16 @@ func (r *Recorder) describeSafeEntries(m *raft.State) {
 	case m.Role == raft.Leader:
 		copies := r.countCopies(m, m.Commit)
 		voters := len(m.Members.Voters)
-		r.add("%s declares %s safe once %d of %d have confirmed.", raft.Name(m.ID), names, copies, voters)
+		r.add("%s commits %s once %d of %d have confirmed.", raft.Name(m.ID), names, copies, voters)
 	case r.OmitsRoutineReplication && !r.Shows(Reads): // in a lesson on reads, it matters when a follower hears that
 	default:
-		r.addAbout(m.ID, "hears that "+r.formatSafe(entries), "hear that "+r.formatSafe(entries))
+		r.addAbout(m.ID, "hears that "+r.formatCommitted(entries), "hear that "+r.formatCommitted(entries))
 	}
 }
 
-// formatSafe returns "tea is safe" or "tea and cola are safe".
-func (r *Recorder) formatSafe(entries []raft.Entry) string {
-	return r.listEntries(entries) + english.Plural(len(r.nameEntries(entries)), " is safe", " are safe")
+// formatCommitted returns "tea is committed" or "tea and cola are committed".
+func (r *Recorder) formatCommitted(entries []raft.Entry) string {
+	return r.listEntries(entries) + english.Plural(len(r.nameEntries(entries)), " is", " are") + " committed"
 }
 
 // raisesMatch reports whether reply tells a leader of entries that it did not know the follower to have.

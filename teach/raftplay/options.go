@@ -48,7 +48,7 @@ type Options struct {
 	// catches up.
 	SummarizesReplication bool
 	// OmitsRoutineReplication leaves the usual course of a write to the picture: that it is sent, stored, and then
-	// heard to be safe. The sentences give its outcome, and whatever goes wrong on the way.
+	// heard to be committed. The sentences give its outcome, and whatever goes wrong on the way.
 	OmitsRoutineReplication bool
 	// OmitsRoutineVotes omits ordinary votes. If nobody objects to a candidate, it marks the candidacy as routine.
 	OmitsRoutineVotes bool
