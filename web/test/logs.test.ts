@@ -31,6 +31,6 @@ test("a partition is a line only where it separates all rows above from all belo
     );
   expect(layOut([1, 2], [1, 3])).toEqual({ lines: [1], notes: ["isolated", "", ""] });
   expect(layOut([1, 2], [2, 3])).toEqual({ lines: [], notes: ["", "isolated", ""] });
-  expect(layOut([1, 3])).toEqual({ lines: [], notes: ["can’t reach S3", "", "can’t reach S1"] });
-  expect(layOutPartitions(rows, [{ from: 1, to: 2 }]).notes).toEqual(["can’t reach S2", "", ""]);
+  expect(layOut([1, 3])).toEqual({ lines: [], notes: ["no longer reaches S3", "", "no longer reaches S1"] });
+  expect(layOutPartitions(rows, [{ from: 1, to: 2 }]).notes).toEqual(["no longer reaches S2", "", ""]);
 });

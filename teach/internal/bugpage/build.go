@@ -83,9 +83,9 @@ func (r *replay) buildStep(text markdown.Step) (Step, error) {
 		prose += " " + m.text + "."
 	}
 	if r.spec.kind == KindVotes {
-		step.Votes = r.drawVotes(&step)
+		step.Votes, err = r.drawVotes(&step, r.claimedArrivals(script.claims, firstEvent))
 	}
-	return step, errors.Join(r.checkClaims(script.claims, firstEvent), r.checkProse(prose))
+	return step, errors.Join(err, r.checkClaims(script.claims, firstEvent), r.checkProse(prose))
 }
 
 // unbroken keeps each "x = 1" in text on one line.

@@ -5,16 +5,18 @@ import (
 	"fmt"
 	"log"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/castaway-kv/castaway/teach/internal/bugpage"
 	"github.com/castaway-kv/castaway/teach/internal/markdown"
+	"github.com/castaway-kv/castaway/teach/raftplay"
 )
 
-// build returns the page of the bug ack-before-fsync, with the first old in its narrative replaced.
-func build(old, replacement string) (*bugpage.Page, error) {
-	const path = "../../../examples/bugs/ack-before-fsync"
+// build returns the page of a bug, with the first old in its narrative replaced.
+func build(bug, old, replacement string) (*bugpage.Page, error) {
+	path := "../../../examples/bugs/" + bug
 	source, err := os.ReadFile(path + ".md")
 	if err != nil {
 		return nil, err
@@ -33,7 +35,7 @@ func build(old, replacement string) (*bugpage.Page, error) {
 }
 
 func Example() {
-	page, err := build("", "")
+	page, err := build("ack-before-fsync", "", "")
 	if err != nil {
 		log.Fatal(err)
 	}
@@ -63,8 +65,55 @@ func TestFalseNarratives(t *testing.T) {
 		{"61ms; S1 down; S1 log 1 1; S2 log 1 1 1;", "61ms;", "claims nothing"},
 		{"logs 3", "ring", `the figure is "ring"`},
 	} {
-		if _, err := build(tt.old, tt.new); err == nil || !strings.Contains(err.Error(), tt.want) {
+		_, err := build("ack-before-fsync", tt.old, tt.new)
+		if err == nil || !strings.Contains(err.Error(), tt.want) {
 			t.Errorf("with %q for %q: got %v, want %s", tt.new, tt.old, err, tt.want)
+		}
+	}
+}
+
+// A step about a message must come before its link is cut, or else the figure couldn't draw the message.
+func TestClaimedMessageIsDrawn(t *testing.T) {
+	page, err := build("vote-cleared-in-term", "", "")
+	if err != nil {
+		t.Fatal(err)
+	}
+	messages := page.Wrong.Steps[1].Votes.Messages
+	if !slices.ContainsFunc(messages, func(m raftplay.Message) bool { return m.From == "S1" && m.To == "S2" }) {
+		t.Errorf("the new leader's first message is not among %v", messages)
+	}
+
+	_, err = build("vote-cleared-in-term", "104.4ms;", "105ms;")
+	if err == nil || !strings.Contains(err.Error(), "the figure can't show") {
+		t.Errorf("after the cut: got %v, want an error about the figure", err)
+	}
+}
+
+// A candidate's note lists the votes that it has counted, which are not all that have reached it.
+func TestCountedVotes(t *testing.T) {
+	for bug, want := range map[string][2]string{
+		"duplicate-vote-counted": {"votes: S1, S2, S2", "votes: S1, S2"},
+		"stale-vote-counted":     {"votes: S1, S2 (term 1)", "votes: S1"},
+	} {
+		page, err := build(bug, "", "")
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := [2]string{page.Wrong.Steps[2].Marks[0].Text, page.Right.Steps[2].Marks[0].Text}; got != want {
+			t.Errorf("%s: S1 has %q under the two rules, want %q", bug, got, want)
+		}
+	}
+}
+
+// A disk that recovery will reject still holds its entries, and nobody has rejected it before the restart.
+func TestRejectedDisk(t *testing.T) {
+	page, err := build("torn-tail-rejected", "", "")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for i, want := range []string{"1 [disk full]", "1 [recovery rejects its disk]"} {
+		if m := page.Wrong.Steps[i].Members[2]; fmt.Sprint(m.Durable, m.Faults) != want {
+			t.Errorf("step %d: S3 has %d entries on disk and the faults %q, want %s", i+1, m.Durable, m.Faults, want)
 		}
 	}
 }

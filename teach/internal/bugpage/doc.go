@@ -27,4 +27,8 @@
 // A claim is a fact that the step's text relies on. It must be one of the facts at that moment, or a part of the
 // description of an event since the previous step. [Trace] lists both. [Build] fails if a claim is false, and also if
 // the text names a member, a leader, a term, an entry or a value that the run does not have by then.
+//
+// A votes figure draws the messages since the previous step, except for those that crossed a link before it was cut.
+// If a step is about a message, claim its arrival, as in "S2 receives AppendEntries". Then [Build] fails unless the
+// figure draws that message.
 package bugpage

@@ -8,8 +8,10 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/display"
 	"github.com/castaway-kv/castaway/raftsim/record"
+	"github.com/castaway-kv/castaway/replica/wal"
 )
 
 // maxLabelLength is the length of the longest label that fits into an entry of the logs figure.
@@ -97,6 +99,18 @@ func (r *replay) copies() string {
 		return []string{"not on disk", "on disk"}[count]
 	}
 	return fmt.Sprintf("on %d of %d disks", count, len(ids))
+}
+
+// lastReadable returns the index of the last intact entry on a member's disk, whether or not recovery accepts it.
+func (r *replay) lastReadable(id raft.ID) raft.Index {
+	var segments []wal.Segment
+	for _, file := range r.world.Inspector().Files(id) {
+		if raftsim.IsLogFile(file.Name) {
+			segments = append(segments, wal.Scan(len(segments), r.world.Inspector().FileTail(id, file.Name, file.Size)))
+		}
+	}
+	readable, _ := wal.ReadDamaged(segments) // it fails only for the format of another release
+	return readable.Last.Index
 }
 
 // addMemberMark adds a note beside a member. If its text is one of the usual remarks on an entry, it must be true.

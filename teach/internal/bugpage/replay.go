@@ -29,8 +29,9 @@ type replay struct {
 	focusTerm raft.Term
 	// lastLogs holds the log of each member when it last ran. It is drawn if the member can't recover its disk.
 	lastLogs map[int][]display.Entry
-	// recorder is set for KindVotes, and roles for KindLanes.
+	// recorder and ballots are for KindVotes, and roles for KindLanes.
 	recorder *raftplay.Recorder
+	ballots  map[raft.ID]ballot
 	roles    map[raft.ID][]figure.Bar
 }
 
@@ -55,7 +56,7 @@ func newReplay(text string, spec figureSpec) (*replay, error) {
 
 	r := &replay{
 		world: w, length: s.Length(), spec: spec,
-		lastLogs: map[int][]display.Entry{}, roles: map[raft.ID][]figure.Bar{},
+		lastLogs: map[int][]display.Entry{}, ballots: map[raft.ID]ballot{}, roles: map[raft.ID][]figure.Bar{},
 	}
 	if spec.kind == KindVotes {
 		topics := []raftplay.Topic{raftplay.Leaders, raftplay.Elections, raftplay.Terms, raftplay.NoOps}
@@ -78,6 +79,7 @@ func (r *replay) step(limit unit.Time) bool {
 	revision := w.CommittedStore().Revision()
 	if r.recorder != nil {
 		r.recorder.Step()
+		r.recordVotes()
 	} else {
 		w.Step()
 	}
@@ -162,7 +164,11 @@ func (r *replay) draw(step *Step) {
 		recoversNothing := m.Role == display.RoleDown && m.Last == 0 && m.Term == 0
 		if recoversNothing && m.DiskBytes > 0 && len(r.lastLogs[m.ID]) > 0 {
 			m.Log = r.lastLogs[m.ID]
-			m.Faults = []string{"recovery rejects its disk"}
+			m.Durable = uint64(r.lastReadable(raft.ID(m.ID)))
+			isRejection := func(e trace.Event) bool { return e.Kind == trace.StartFailed && int(e.Member) == m.ID }
+			if slices.ContainsFunc(r.events, isRejection) {
+				m.Faults = []string{"recovery rejects its disk"}
+			}
 		}
 		step.Members = append(step.Members, newMember(&m, r.spec.kind == KindLogs))
 	}

@@ -9,8 +9,10 @@ import (
 	"github.com/castaway-kv/castaway/fuzz"
 	"github.com/castaway-kv/castaway/kv/figure"
 	"github.com/castaway-kv/castaway/raftsim/check"
+	"github.com/castaway-kv/castaway/raftsim/display"
 	"github.com/castaway-kv/castaway/raftsim/link"
 	"github.com/castaway-kv/castaway/teach/internal/bugpage"
+	"github.com/castaway-kv/castaway/teach/raftplay"
 )
 
 // Building a page checks its text against both runs. This test checks the runs that the page links to, and that
@@ -39,6 +41,11 @@ func TestPages(t *testing.T) {
 			if !marksViolation(page.Wrong.Steps[2]) || slices.ContainsFunc(page.Right.Steps, marksViolation) {
 				t.Error("the last step of the wrong run must have a red mark, and the right run none")
 			}
+			for _, step := range slices.Concat(page.Wrong.Steps, page.Right.Steps) {
+				if step.Votes != nil {
+					checkArrows(t, step)
+				}
+			}
 		})
 	}
 
@@ -49,6 +56,29 @@ func TestPages(t *testing.T) {
 	for _, name := range []string{"bugs.ts", "narratives.ts", "properties.ts", "sources.ts"} {
 		if got, err := os.ReadFile("../../../web/src/engine/" + name); err != nil || !bytes.Equal(got, files[name]) {
 			t.Errorf("%s is out of date: run make generate and commit it (%v)", name, err)
+		}
+	}
+}
+
+// checkArrows checks that a message between running members is drawn as lost if and only if its link is drawn as cut.
+func checkArrows(t *testing.T, step bugpage.Step) {
+	t.Helper()
+	ids := map[string]int{}
+	for _, m := range step.Members {
+		if m.Role != display.RoleDown {
+			ids[m.Name] = m.ID
+		}
+	}
+
+	// Of the messages on one link, the figure draws the last.
+	arrows := map[display.BlockedLink]raftplay.Message{}
+	for _, m := range step.Votes.Messages {
+		arrows[display.BlockedLink{From: ids[m.From], To: ids[m.To]}] = m
+	}
+	for way, m := range arrows {
+		isCut := slices.Contains(step.Votes.Cluster.Blocked, way)
+		if way.From != 0 && way.To != 0 && isCut != (m.Fate == raftplay.Lost) {
+			t.Errorf("%q draws %+v, but whether that link is cut is %t", step.Title, m, isCut)
 		}
 	}
 }

@@ -36,8 +36,8 @@ export const narrativeTexts: Readonly<Record<string, NarrativeText>> = {
     violation: "Two leaders in one term, and a stale read.",
     steps: [
       { title: "S2 votes for S1", text: "S1 and S3 are both candidates in term 2. With the vote of S2, S1 wins.", at: 103200000 },
-      { title: "S2 forgets its vote", text: "The first message of the new leader arrives, and S2 clears votedFor.", at: 105000000 },
-      { title: "S2 votes again, for S3", text: "Now S1 and S3 both lead term 2. S1 commits A’s write, but B reads at S3 and finds no x.", at: 122020000 },
+      { title: "S2 forgets its vote", text: "The first message of the new leader arrives, and S2 clears votedFor.", at: 104400000 },
+      { title: "S2 votes for S3 and forgets again", text: "Now S1 and S3 both lead term 2. S1 commits A’s write, but B reads at S3 and finds no x.", at: 122020000 },
     ],
     until: 122020000,
   },
@@ -66,7 +66,7 @@ export const narrativeTexts: Readonly<Record<string, NarrativeText>> = {
     violation: "Two leaders in one term, and a stale read.",
     steps: [
       { title: "S2 votes for S1 in term 1", text: "Its reply is delayed on the way.", at: 4000000 },
-      { title: "S3 wins term 2", text: "In the new term, S2 is free to vote again. S1 hears nothing, and becomes a candidate in term 2 too.", at: 15500000 },
+      { title: "S3 wins term 2", text: "In the new term, S2 is free to vote again. S1 hears nothing, and becomes a candidate in term 2 too.", at: 17000000 },
       { title: "S1 counts the old vote", text: "Now S1 and S3 both lead term 2. S3 commits A’s write, but B reads at S1 and finds no x.", at: 23020000 },
     ],
     until: 23020000,

@@ -58,7 +58,8 @@ export function layOutPartitions(rows: readonly LogRow[], blocked: readonly Bloc
     const others = rows.filter(
       (b, k) => isBlocked(a, b) && b.role !== "down" && !isIsolated(b) && !hasLineTo(k),
     );
-    return others.length > 0 ? `can’t reach ${others.map((b) => b.name).join(" ")}` : "";
+    // The logs may show what a link carried before it was cut, so the note must not sound as if it never worked.
+    return others.length > 0 ? `no longer reaches ${others.map((b) => b.name).join(" ")}` : "";
   });
   return { lines, notes };
 }
