@@ -297,7 +297,7 @@ func (r *runner) logPass(seeds string) {
 // filtersOf returns the option Only with which a test fails like x, or nil if none is found.
 func (r *runner) filtersOf(x *result) aim.Filters {
 	switch {
-	case len(x.Faults) == 0 || x.Verdict != seedtest.Failed || x.task.RealTime > 0 || r.settings.aimedRuns == 0:
+	case len(x.Faults) == 0 || x.Verdict != seedtest.Failed || x.isInRealTime || r.settings.aimedRuns == 0:
 		return nil
 	case x.task.Plan != nil:
 		return r.aimed.FiltersOf(x.task.Plan, x.Selection())

@@ -119,7 +119,7 @@ func startCluster(t testing.TB, s *settings, injection inject.Config) *Cluster {
 
 	injection.Seed = s.seed
 	injection.Kinds = s.kinds
-	injection.SkipsCrossCheck = s.plan != nil
+	injection.IsAimed = s.plan != nil
 	if injection.Only == nil {
 		injection.Only = gotest.Faults(s.seed)
 	}
@@ -227,11 +227,6 @@ func (c *Cluster) result() inject.Result {
 	r := inject.Result{Outcome: seedtest.Outcome{Verdict: seedtest.Passed}}
 	if c.sim != nil {
 		r = c.sim.Result()
-	}
-	if c.aimer != nil && r.Verdict == seedtest.Untested && len(r.Faults) > 0 {
-		// The fault has kept all requests from reaching the cluster.
-		r.Verdict = seedtest.Passed
-		r.Reason = ""
 	}
 
 	if c.t.Skipped() {

@@ -117,7 +117,7 @@ func (e *explorer) reportSchedule(name string, schedule explore.Schedule, first 
 		x = first
 	}
 	if x.isInterruptedBy(stalled) {
-		x.Reason = e.locateStall(x)
+		x = e.locateStall(x)
 	}
 
 	e.explain(x, schedule)

@@ -13,8 +13,7 @@ import (
 
 // omitRoutineHazards removes the hazards of a failure that the test also has without faults.
 func (r *runner) omitRoutineHazards(x *result) {
-	isTooSlow := x.task.RealTime > 0
-	if len(x.Hazards) == 0 || len(x.Faults) == 0 || isTooSlow {
+	if len(x.Hazards) == 0 || len(x.Faults) == 0 || x.isInRealTime { // another run in real time would be too slow
 		return
 	}
 

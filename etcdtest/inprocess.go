@@ -54,9 +54,7 @@ func (r *runner) runHere(t *testing.T, own task, add func(*result)) bool {
 		runInBubble(t, func(t *testing.T) { r.runInOwnBubble(t, own, add, abandon) })
 	})
 	if text != "" {
-		x := newResult(own)
-		x.Raise(seedtest.Undecided, text)
-		add(x)
+		add(interruptedResult(own, stop{undecided, text}))
 		t.Fail()
 	}
 	return text == ""

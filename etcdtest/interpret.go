@@ -27,7 +27,6 @@ type remains struct {
 // interpret collects the facts about a run from the remains of its process, and judges them. It's a pure function.
 func interpret(t task, left remains) *result {
 	x := newResult(t)
-	x.isSchedule = t.isSchedule()
 	lastStop, hasTestFailed := x.addRecords(left.Records)
 	out := splitOutput(left.Output, lastStop.Ending != unreached)
 	untilFailure, _, _ := strings.Cut(out.inside, failedMarker)
@@ -51,7 +50,8 @@ func interpret(t task, left remains) *result {
 	}
 	x.output = cleanOutput(untilFailure)
 	x.setAsideAccepted()
-	x.judge()
+	x.judge(peers{})
+	x.setAsideFailedTrace()
 	return x
 }
 
@@ -77,13 +77,8 @@ func (x *result) setAsideAccepted() {
 	}
 }
 
-// judge sets the verdict of x, along with the signature by which shrinking recognizes the same failure.
-func (x *result) judge() {
-	x.Verdict, x.Reason = x.verdict()
-	main := x.mainFailure()
-	x.Signature = []string{string(main.Kind), main.Place}
-
-	// The trace of the last schedule that began belongs to the failure, and not to the schedules that passed.
+// setAsideFailedTrace separates the trace of a schedule that didn't pass from those of the earlier ones.
+func (x *result) setAsideFailedTrace() {
 	if last := len(x.traces) - 1; x.Verdict != seedtest.Passed && last >= 0 && last == x.numBegun-1 {
 		x.failedTrace = x.traces[last]
 		x.traces = x.traces[:last]

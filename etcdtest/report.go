@@ -92,8 +92,8 @@ func (r *runner) reportFailures(c seedtest.Conclusion[*result]) {
 	r.printAcceptance(append(smallest, results...), !hasStopped)
 }
 
-// reportUnrepeated reports a failure that the seeds don't have: one from before a rebuild, or of a rerun.
-func (r *runner) reportUnrepeated(x *result) {
+// reportUnshrunk fails the test and reports a run without repeating it.
+func (r *runner) reportUnshrunk(x *result) {
 	r.t.Fail()
 	x.Hazards = nil // without shrinking, they might belong to any of the faults
 	report := x.report(seedtest.Unshrunk(x).String())
@@ -131,7 +131,7 @@ const otherKindsHeading = "It also fails with other kinds of faults:\n"
 // program recovers fails on the same line for all its bugs, so only their causes tell them apart.
 func (r *runner) reportOtherCauses(shrunk *seedtest.Shrunk[*result], others []*result, limit time.Duration) {
 	known := slices.Clone(shrunk.Smallest.Faults)
-	if len(known) == 0 || shrunk.IsFlaky() || shrunk.Smallest.task.RealTime > 0 {
+	if len(known) == 0 || shrunk.IsFlaky() || shrunk.Smallest.isInRealTime {
 		return
 	}
 
@@ -203,12 +203,6 @@ func mostConclusive(group []*result) []*result {
 func (r *runner) reportFailure(group []*result, limit time.Duration) *seedtest.Shrunk[*result] {
 	shrunk, divergence := r.simplest(mostConclusive(group), limit)
 	x := shrunk.Smallest
-	inRealTime := x.task.RealTime > 0
-	if x.stop.Ending == hung && len(x.failures) == 1 && inRealTime && len(r.suite.Conclude().Tested) == 0 {
-		x.Verdict = seedtest.Undecided // the program may just be slow
-		x.Reason = "nothing was tested, because no seed ended in time"
-	}
-
 	if x.scenario == "" {
 		r.recoverFromCrash(x)
 	}
@@ -229,7 +223,7 @@ func (r *runner) reportFailure(group []*result, limit time.Duration) *seedtest.S
 		report.Regression = r.filtersOf(x).Code()
 	}
 	text := publish(r.t, report, x.scenario)
-	if inRealTime {
+	if x.isInRealTime {
 		text += "In real time, that repeats the faults, but not the order of the program's requests.\n"
 	}
 	r.print(text + r.formatOtherMessages(x, group))
@@ -294,7 +288,7 @@ func publish(t testing.TB, report steps.Report, run string) string {
 // shrink repeats a failed seed with fewer faults. If the same faults give different results in virtual time, divergence
 // says where two such runs begin to differ.
 func (r *runner) shrink(failure *result, limit time.Duration) (shrunk *seedtest.Shrunk[*result], divergence string) {
-	if failure.task.RealTime > 0 {
+	if failure.isInRealTime {
 		return r.shrinkInRealTime(failure), ""
 	}
 

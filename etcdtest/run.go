@@ -68,8 +68,10 @@ func Run(t *testing.T, test func(t *testing.T, cluster *Cluster), options ...Opt
 		r.aimed.reportFailures()
 	case r.suite != nil && r.suite.Conclude().Verdict.IsFailure():
 		r.reportFailures(r.suite.Conclude())
-	case r.firstFailedRun != nil:
-		r.reportUnrepeated(r.firstFailedRun)
+	case r.slowSeed() != nil: // there's no verdict, but the report shows where the program waits
+		r.reportUnshrunk(r.slowSeed())
+	case r.firstFailedRun != nil: // from before a rebuild, or from a rerun
+		r.reportUnshrunk(r.firstFailedRun)
 	case s.only.AreAimed():
 		r.concludeWithoutSeeds()
 	default:
@@ -209,8 +211,7 @@ func (r *runner) runIsolated() {
 
 		// If all seeds so far have stalled, assume that this one does too. It is then run in real time below.
 		// That takes no time, so it needs a limit on the number of seeds.
-		x := newResult(r.seedTask(seed))
-		x.stop.Ending = stalled
+		x := interruptedResult(r.seedTask(seed), stop{Ending: stalled})
 		if r.suite.Count == 0 || !r.alwaysStalls() {
 			x = r.spawn(x.task, nil)
 		}
@@ -228,25 +229,27 @@ func (r *runner) runIsolated() {
 		return
 	}
 	r.t.Logf("etcdtest: virtual time is blocked, so %d of the seeds need real time. In seed %d, %s.",
-		len(stalls), stalls[0].Seed, r.locateStall(stalls[0]))
+		len(stalls), stalls[0].Seed, r.locateStall(stalls[0]).stop.Text)
 	r.suite.KeepGoing = false // the seeds that have begun by then still finish
 	r.runInRealTime(stalls)
-	r.assessStalls()
+	for _, x := range judgeTogether(r.suite.Results(), r.suite.Conclude().Tested) {
+		r.suite.Add(x)
+	}
 }
 
-// locateStall returns the text of a stall. If the goroutine to blame runs no code of the program, a rerun finds the
-// line that has started it.
-func (r *runner) locateStall(x *result) string {
+// locateStall returns x, which has stalled. If the goroutine to blame runs no code of the program, it returns a rerun
+// that names the line which started that goroutine.
+func (r *runner) locateStall(x *result) *result {
 	if goLine.MatchString(x.stop.Text) {
-		return x.stop.Text
+		return x
 	}
 
 	t := x.task
 	t.TracesOrigins = true
 	if again := r.spawn(t, nil); again.isInterruptedBy(stalled) {
-		return again.stop.Text
+		return again
 	}
-	return x.stop.Text
+	return x
 }
 
 // rerun repeats a seed with some of its faults.
@@ -269,7 +272,19 @@ func (r *runner) alwaysStalls() bool {
 }
 
 func (r *runner) stalledSeeds() []*result {
-	return slices.DeleteFunc(r.suite.Results(), func(x *result) bool { return !x.isInterruptedBy(stalled) })
+	return slices.DeleteFunc(r.suite.Results(), func(x *result) bool { return !x.lacksRealTime() })
+}
+
+// slowSeed returns the first seed that didn't end in real time, or nil.
+func (r *runner) slowSeed() *result {
+	if r.suite == nil {
+		return nil
+	}
+	seeds := r.suite.Results()
+	if i := slices.IndexFunc(seeds, (*result).mightBeSlow); i >= 0 {
+		return seeds[i]
+	}
+	return nil
 }
 
 // realTimeWorkers returns how many seeds run in real time at once. They mostly wait.
@@ -304,23 +319,6 @@ func (r *runner) runInRealTime(seeds []*result) {
 		})
 	}
 	_ = workers.Wait() // they return no errors
-}
-
-// assessStalls sets the verdict of the seeds for which there was not enough real time. The stall may be where the bug
-// is, so they prevent a pass unless another seed has passed in real time.
-func (r *runner) assessStalls() {
-	verdict := seedtest.Undecided
-	if slices.ContainsFunc(r.suite.Conclude().Tested, func(x *result) bool { return x.task.RealTime > 0 }) {
-		verdict = seedtest.Untested
-	}
-
-	for _, x := range r.stalledSeeds() {
-		x.Verdict = verdict
-		x.Reason = "there was not enough real time: raise -timeout or -castaway.realtime"
-		if x.task.RealTime > 0 {
-			x.Reason += ". It was cut off too early to tell a hang: " + x.stop.Text
-		}
-	}
 }
 
 // endSubtest records the result of a seed, and gives its subtest that status. Failures are left to reportFailures,

@@ -65,13 +65,26 @@ type evidence struct {
 
 // newResult returns the result of a task that has not run yet.
 func newResult(t task) *result {
-	x := &result{task: t}
+	x := &result{task: t, facts: facts{isSchedule: t.isSchedule(), isInRealTime: t.RealTime > 0}}
 	x.Seed = t.Seed
+	return x
+}
+
+// interruptedResult returns the result of a task about which nothing is known except why it stopped.
+func interruptedResult(t task, why stop) *result {
+	x := newResult(t)
+	x.stop = why
+	x.judge(peers{})
 	return x
 }
 
 // isInterruptedBy reports whether the run ended in the given way, and has no failure to report.
 func (x *result) isInterruptedBy(e ending) bool { return x.stop.Ending == e && !x.Verdict.IsFailure() }
+
+// lacksRealTime reports whether the run has no verdict because it needs real time, or more of it.
+func (x *result) lacksRealTime() bool {
+	return x.isInterruptedBy(stalled) || (x.mightBeSlow() && !x.Verdict.IsFailure())
+}
 
 // isAccepted reports whether the run failed, but only in ways that the test accepts.
 func (x *result) isAccepted() bool { return x.Verdict == seedtest.Untested && len(x.accepted) > 0 }
@@ -89,9 +102,8 @@ func (r *runner) spawn(t task, only seedtest.Selection) *result {
 		left.Status, left.Code = exit.State.String(), exit.State.ExitCode()
 	}
 	if err != nil && !left.IsCutOff {
-		x := newResult(t)
-		x.Raise(seedtest.Undecided, fmt.Sprintf("can't start a process: %v; try -castaway.isolate=false", err))
-		return x
+		text := fmt.Sprintf("can't start a process: %v; try -castaway.isolate=false", err)
+		return interruptedResult(t, stop{undecided, text})
 	}
 
 	x := interpret(t, left)

@@ -20,6 +20,15 @@ type facts struct {
 	// deadMutexWait has the lines that wait for a mutex of a crashed process, or is "".
 	deadMutexWait string
 	isSchedule    bool
+	isInRealTime  bool
+}
+
+// peers is what the other seeds show about a seed that ran out of real time. The zero value is for a run on its own.
+type peers struct {
+	// areComplete is set once no more seeds will be run in real time.
+	areComplete bool
+	// hasPassed is set if any seed passed, and hasPassedInRealTime if one did so in real time.
+	hasPassed, hasPassedInRealTime bool
 }
 
 // failure is one thing that went wrong in a run.
@@ -87,7 +96,7 @@ func (e ending) isInterruption() bool {
 const acceptedReason = "the test fails in a way that it accepts"
 
 // verdict judges a run. The reason adds whatever the list of failures doesn't explain.
-func (run *facts) verdict() (v seedtest.Verdict, reason string) {
+func (run *facts) verdict(others peers) (v seedtest.Verdict, reason string) {
 	hasFailed := len(run.failures) > 0
 	isInterrupted := run.stop.Ending.isInterruption()
 	interruption := cmp.Or(run.stop.Text, "the run could not be finished")
@@ -101,10 +110,16 @@ func (run *facts) verdict() (v seedtest.Verdict, reason string) {
 	case len(run.failures) == 1 && run.failures[0].IsDeliberate && run.imitation.LostSessions > 0:
 		return seedtest.Untested,
 			"the program panicked or exited when it lost a session, which the test excludes with lease-outage"
+	case run.mightBeSlow() && others.areComplete && !others.hasPassed:
+		return seedtest.Undecided, "nothing was tested, because no seed ended in time"
 	case hasFailed && isInterrupted:
 		return seedtest.Failed, "afterwards, " + interruption
 	case hasFailed:
 		return seedtest.Failed, ""
+	case run.stop.Ending == stalled && others.hasPassedInRealTime:
+		return seedtest.Untested, run.formatLackOfTime()
+	case run.stop.Ending == stalled && others.areComplete: // the stall might be where the bug is
+		return seedtest.Undecided, run.formatLackOfTime()
 	case isInterrupted:
 		return seedtest.Undecided, interruption
 	case len(run.accepted) > 0:
@@ -112,6 +127,42 @@ func (run *facts) verdict() (v seedtest.Verdict, reason string) {
 	default:
 		return run.checked.Verdict, run.checked.Reason
 	}
+}
+
+// mightBeSlow reports whether the run's only failure is that it didn't end within the real time that it had.
+func (run *facts) mightBeSlow() bool {
+	return run.isInRealTime && run.stop.Ending == hung && len(run.failures) == 1 && run.has(hang)
+}
+
+func (run *facts) formatLackOfTime() string {
+	const reason = "there was not enough real time: raise -timeout or -castaway.realtime"
+	if run.isInRealTime {
+		return reason + ". It was cut off too early to tell a hang: " + run.stop.Text
+	}
+	return reason
+}
+
+// judgeTogether returns the final results of a suite whose seeds needed real time. passed holds the seeds that count
+// as passed. It's a pure function, which returns copies.
+func judgeTogether(seeds, passed []*result) (judged []*result) {
+	others := peers{
+		areComplete: true, hasPassed: len(passed) > 0,
+		hasPassedInRealTime: slices.ContainsFunc(passed, func(x *result) bool { return x.isInRealTime }),
+	}
+	for _, x := range seeds {
+		final := *x
+		final.judge(others)
+		judged = append(judged, &final)
+	}
+	return judged
+}
+
+// judge is the only function that sets the verdict of a child process. It adds the signature by which shrinking
+// recognizes the same failure.
+func (x *result) judge(others peers) {
+	x.Verdict, x.Reason = x.verdict(others)
+	main := x.mainFailure()
+	x.Signature = []string{string(main.Kind), main.Place}
 }
 
 func (run *facts) has(kind failureKind) bool {

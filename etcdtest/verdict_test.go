@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/castaway-kv/castaway/internal/seedtest"
 )
@@ -101,6 +102,55 @@ func TestNoEndingHidesFailure(t *testing.T) {
 				if x := interpret(task{}, left); x.Verdict != seedtest.Failed {
 					t.Errorf("%s after %+v: got %v", e, f, x.Verdict)
 				}
+			}
+		}
+	}
+}
+
+// A seed that ran out of real time counts neither as passed nor, unless other seeds had enough time, as failed.
+func TestSeedsInRealTime(t *testing.T) {
+	if early, late := unfinishedEnding(59*time.Second), unfinishedEnding(time.Minute); early != stalled || late != hung {
+		t.Errorf("after 59 s without faults it is %s, and after 60 s %s", early, late)
+	}
+
+	realTime := task{RealTime: time.Minute}
+	earlyEnd := savedChild(t, "hang")
+	earlyEnd.Records[1].Stop.Ending = stalled
+	failedHang := savedChild(t, "hang")
+	failedHang.Records = slices.Insert(failedHang.Records, 1, record{FailureLine: "    a_test.go:3: it is wrong\n"})
+	peerLists := [3][]*result{
+		nil, {interpret(task{}, savedChild(t, "pass"))}, {interpret(realTime, savedChild(t, "pass"))},
+	}
+
+	// The verdicts apply if no seed passed, if one passed in virtual time, and if one passed in real time.
+	type verdicts = [3]seedtest.Verdict
+	const unknown, untested, failed = seedtest.Undecided, seedtest.Untested, seedtest.Failed
+	for name, c := range map[string]struct {
+		run  *result
+		want verdicts
+		text string
+	}{
+		"never started": {
+			interruptedResult(task{}, stop{Ending: stalled}), verdicts{unknown, unknown, untested}, "not enough real time",
+		},
+		"cut off": {
+			interpret(realTime, earlyEnd), verdicts{unknown, unknown, untested}, "too early to tell a hang: the test did",
+		},
+		"hang":                 {interpret(realTime, savedChild(t, "hang")), verdicts{unknown, failed, failed}, "It waits at"},
+		"hang in virtual time": {interpret(task{}, savedChild(t, "hang")), verdicts{failed, failed, failed}, "It waits at"},
+		"failure, then hang":   {interpret(realTime, failedHang), verdicts{failed, failed, failed}, "it is wrong"},
+		"failure, then stall": {
+			interpret(realTime, savedChild(t, "message-then-stall")), verdicts{failed, failed, failed}, "not saved",
+		},
+	} {
+		alone := c.run.Verdict
+		for i, passed := range peerLists {
+			judged := judgeTogether(append([]*result{c.run}, passed...), passed)
+			if x := judged[0]; x.Verdict != c.want[i] || !strings.Contains(x.formatFailures(), c.text) {
+				t.Errorf("%s, with peers %d: got %v, want %v:\n%s", name, i, x.Verdict, c.want[i], x.formatFailures())
+			}
+			if c.run.Verdict != alone || (passed != nil && judged[1].Verdict != seedtest.Passed) {
+				t.Errorf("%s, with peers %d: another result has changed", name, i)
 			}
 		}
 	}

@@ -31,9 +31,9 @@ type Config struct {
 	// Only selects some of the faults. The others still take their time.
 	Only seedtest.Selection
 
-	// SkipsCrossCheck turns off the check with porcupine. That check is meant for a sample of the seeds, but runs that
-	// share one seed, such as aimed runs, could all fall into the sample.
-	SkipsCrossCheck bool
+	// IsAimed is set if the caller aims the faults. Such runs share one seed, so they skip the check with porcupine,
+	// which is meant for a sample of the seeds.
+	IsAimed bool
 	// OnEvent is called for each event of the cluster, as in simserver.Start.
 	OnEvent func(*trace.Event)
 	// OnFault is called before each random fault.
@@ -208,12 +208,14 @@ func (s *Session) Result() Result {
 	s.noteRequestedKinds(&r)
 
 	err := s.Check()
-	if err == nil && !s.config.SkipsCrossCheck && s.config.Seed%crossCheckInterval == 0 {
+	if err == nil && !s.config.IsAimed && s.config.Seed%crossCheckInterval == 0 {
 		r.IsCrossChecked, err = s.CrossCheck()
 	}
 	switch {
 	case errors.Is(err, simserver.ErrBug):
 		r.Raise(seedtest.Bug, err.Error())
+	case errors.Is(err, simserver.ErrNoRequests) && s.config.IsAimed && len(r.Faults) > 0:
+		// The program did send requests, but the fault kept them all from reaching the cluster.
 	case errors.Is(err, simserver.ErrNoRequests):
 		r.Raise(seedtest.Untested, err.Error())
 	case err != nil:
