@@ -29,6 +29,8 @@ const (
 	TailLatency
 	// Lag is the largest number of committed entries that a running member lacked on its disk.
 	Lag
+	// Outage is the longest of the periods that add up to Downtime, from [OutageStart] on. The lab's timeline shows them.
+	Outage
 	NumMeasures
 )
 
@@ -95,6 +97,12 @@ var definitions = [...]Definition{
 		Labels{"Follower's lag", "entries behind", noResult},
 		csvColumns{value: "lag"},
 		source{fromMeter: (*Meter).largestLag},
+	},
+	Outage: {
+		"outage", Time, Usual,
+		Labels{"Longest outage", "in its longest outage", [2]string{"still", "down"}},
+		csvColumns{value: "outage_ms"},
+		source{fromMeter: (*Meter).longestOutage},
 	},
 }
 

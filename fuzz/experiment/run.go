@@ -8,6 +8,7 @@ import (
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/check"
 	"github.com/castaway-kv/castaway/raftsim/record"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
@@ -38,6 +39,22 @@ func Start(s *scenario.Scenario) unit.Time {
 		return marks[0].At
 	}
 	return 0
+}
+
+// OutageStart returns the time from which [Outage] is measured: the first mark, or else the first action. A timeout at
+// the very start isn't one, because it only picks the first leader.
+func OutageStart(s *scenario.Scenario) unit.Time {
+	var times []unit.Time
+	for _, x := range s.Config().Schedule {
+		if _, isTimeout := x.Action.(action.Timeout); !isTimeout || x.At > 0 {
+			times = append(times, x.At)
+		}
+	}
+
+	if len(s.Marks()) > 0 || len(times) == 0 {
+		return Start(s)
+	}
+	return slices.Min(times)
 }
 
 // Execute runs s with a seed. It checks Raft's properties, the history and the expectations, but omits the tests of
@@ -77,7 +94,7 @@ func Execute(s *scenario.Scenario, seed uint64) (r Run) {
 
 // Meter measures one run.
 type Meter struct {
-	start unit.Time
+	start, outageStart unit.Time
 	// noLeader has the intervals without a leader. The last one is open unless hasLeader is set.
 	noLeader  gaps
 	hasLeader bool
@@ -85,14 +102,12 @@ type Meter struct {
 	term, termAtStart raft.Term
 	leaderChanges     int64
 	maxLag            raft.Index
-	// downtime is the total up to the latest step, at lastStep. It grows from then on, unless isWorking is set.
-	downtime, lastStep unit.Time
-	isWorking          bool
+	tenures           []raftsim.Tenure
 }
 
 // NewMeter returns a meter for a run of s.
 func NewMeter(s *scenario.Scenario) *Meter {
-	return &Meter{start: Start(s), noLeader: gaps{since: Start(s)}}
+	return &Meter{start: Start(s), outageStart: OutageStart(s), noLeader: gaps{since: Start(s)}}
 }
 
 // AfterStep must be called after each step of the run.
@@ -120,17 +135,7 @@ func (m *Meter) AfterStep(w *raftsim.World) {
 		m.maxLag = max(m.maxLag, w.Inspector().MaxLag())
 	}
 
-	m.downtime = m.downtimeUntil(w.Now())
-	m.lastStep = w.Now()
-	m.isWorking = w.Inspector().HasWorkingLeader()
-}
-
-// downtimeUntil returns the total downtime at a time that is not before the latest step.
-func (m *Meter) downtimeUntil(now unit.Time) unit.Time {
-	if m.isWorking || now < m.start {
-		return m.downtime
-	}
-	return m.downtime + now - max(m.lastStep, m.start)
+	m.tenures = w.Inspector().AppendTenure(m.tenures)
 }
 
 // Values returns the measurements at the end of the run.
@@ -161,12 +166,30 @@ func (m *Meter) noLeaderTime(end unit.Time) Value {
 	return Value{Exact, int64(m.noLeader.longest)}
 }
 
-func (m *Meter) totalDowntime(end unit.Time) Value {
-	total := int64(m.downtimeUntil(end))
-	if !m.isWorking {
-		return Value{LowerBound, total}
+// outages returns how much of each outage lies between start and end. An outage that outlasts the run is a lower bound.
+func (m *Meter) outages(start, end unit.Time) (lengths []Value) {
+	for i, t := range m.tenures {
+		length := Value{LowerBound, int64(end - max(t.From, start))}
+		if i+1 < len(m.tenures) {
+			length = Value{Exact, int64(m.tenures[i+1].From - max(t.From, start))}
+		}
+		if t.Leader == 0 && length.N >= 0 {
+			lengths = append(lengths, length)
+		}
 	}
-	return Value{Exact, total}
+	return lengths
+}
+
+func (m *Meter) totalDowntime(end unit.Time) Value {
+	total := Value{Kind: Exact}
+	for _, length := range m.outages(m.start, end) {
+		total = Value{length.Kind, total.N + length.N} // only the last one can be a lower bound
+	}
+	return total
+}
+
+func (m *Meter) longestOutage(end unit.Time) Value {
+	return slices.MaxFunc(append(m.outages(m.outageStart, end), Value{Kind: Exact}), compareValues)
 }
 
 func (m *Meter) newTerms(unit.Time) Value { return exactCount(int64(m.term - m.termAtStart)) }

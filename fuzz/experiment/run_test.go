@@ -20,11 +20,22 @@ func mustParse(t testing.TB, text string) *scenario.Scenario {
 	return s
 }
 
-// Every message takes 10 ms and nothing happens by itself, so the values can be worked out by hand: an election takes
-// 20 ms, and a request 40 ms.
+// In this cluster, every message takes 10 ms and nothing happens by itself, so the values can be worked out by hand: an
+// election takes 20 ms, and a request 40 ms.
+const cluster = "castaway 1\nrules paper\ntiming election 1000s heartbeat 50ms\nnetwork latency 10ms\n" +
+	"disk write 1us sync 1us\nclient A manual timeout 500ms\nclient B manual timeout 100s\nrun 3s\nat 0s timeout S1\n"
+
+// execute runs the cluster with actions, which are separated by semicolons.
+func execute(t *testing.T, actions string) Run {
+	t.Helper()
+	text := cluster
+	if actions != "" {
+		text += "at " + strings.ReplaceAll(actions, "; ", "\nat ")
+	}
+	return Execute(mustParse(t, text), 1)
+}
+
 func TestMeasures(t *testing.T) {
-	const cluster = "castaway 1\nrules paper\ntiming election 1000s heartbeat 50ms\nnetwork latency 10ms\n" +
-		"disk write 1us sync 1us\nclient A manual timeout 500ms\nclient B manual timeout 100s\nrun 3s\nat 0s timeout S1\n"
 	const swap = `txn --compare 'version("k") = "0"' --then 'put k 1'`
 	for _, c := range []struct{ actions, want string }{
 		{"", "20 ms, -, -, -, 1, -, 1, 20 ms, -, 0"},
@@ -45,17 +56,31 @@ func TestMeasures(t *testing.T) {
 			"0 ms, 40 ms, 40 ms, 0%, 0, -, 0, >1 s, >1 s, 2",
 		},
 	} {
-		text := cluster
-		if c.actions != "" {
-			text += "at " + strings.ReplaceAll(c.actions, "; ", "\nat ")
-		}
-
-		r := Execute(mustParse(t, text), 1)
+		r := execute(t, c.actions)
 		var values []string
-		for m := range NumMeasures {
+		for m := range Outage { // which has its own test
 			values = append(values, m.Format(r.Values[m]))
 		}
 		if got := strings.Join(values, ", "); got != c.want || r.Failure != "" {
+			t.Errorf("%s: %s %s; want %s", c.actions, got, r.Failure, c.want)
+		}
+	}
+}
+
+func TestOutage(t *testing.T) {
+	for _, c := range []struct{ actions, want string }{
+		{"", "20 ms"},
+		{"1s client A@S1 put k 1", "0 ms"},
+		{"1s isolate S1; 1.17s timeout S2", "190 ms"},
+		{"1s isolate S1", ">2 s"},
+		{"0s crash S2 S3; 1s restart; 1s timeout S1", "1 s"},
+		{"1s isolate S1; 1.2s heal; 2s pause S2 S3; 2.3s resume", "300 ms"},
+		{"1s isolate S1; 1.5s heal; 2.9s isolate S1", "500 ms"},
+		{"500ms crash S1; 1s mark m; 1.5s timeout S2", "520 ms"},
+		{"500ms isolate S1; 900ms heal; 1s mark m", "0 ms"},
+	} {
+		r := execute(t, c.actions)
+		if got := Outage.Format(r.Values[Outage]); got != c.want || r.Failure != "" {
 			t.Errorf("%s: %s %s; want %s", c.actions, got, r.Failure, c.want)
 		}
 	}

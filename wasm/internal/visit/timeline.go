@@ -6,7 +6,6 @@ import (
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
-	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/raftsim/unit"
@@ -19,17 +18,9 @@ type timeline struct {
 	// until is the last instant that is recorded completely.
 	until unit.Time
 	// tenures, requests and stops are in the order of their beginnings.
-	tenures  []tenure
+	tenures  []raftsim.Tenure
 	requests []request
 	stops    []unit.Time
-}
-
-// tenure is a time in which one leader has a quorum, or else an outage. It lasts until the next one begins.
-type tenure struct {
-	from unit.Time
-	// leader is 0 in an outage.
-	leader raft.ID
-	term   raft.Term
 }
 
 // request is an operation of a client that the story follows.
@@ -59,7 +50,7 @@ func (t *timeline) record(p *position, follows func(client string) bool) {
 		return
 	}
 
-	t.recordLeader(w)
+	t.tenures = w.Inspector().AppendTenure(t.tenures)
 	if !p.recorder.IsBusy { // a busy run has too many stops to show
 		t.recordStops(p.finder.stops)
 	}
@@ -80,24 +71,6 @@ func (t *timeline) recordStops(stops []unit.Time) {
 		if len(t.stops) == 0 || stop > t.stops[len(t.stops)-1] {
 			t.stops = append(t.stops, stop)
 		}
-	}
-}
-
-// recordLeader begins a new tenure if the working leader or its term has changed, or if an outage has begun.
-func (t *timeline) recordLeader(w *raftsim.World) {
-	present := tenure{from: w.Now()}
-	if w.Inspector().HasWorkingLeader() {
-		present.leader = w.Leader()
-		present.term = w.Replica(present.leader).Node().Term()
-	}
-
-	// Only the state at the end of an instant counts.
-	if last := len(t.tenures) - 1; last >= 0 && t.tenures[last].from == present.from {
-		t.tenures = t.tenures[:last]
-	}
-	last := len(t.tenures) - 1
-	if last < 0 || t.tenures[last].leader != present.leader || t.tenures[last].term != present.term {
-		t.tenures = append(t.tenures, present)
 	}
 }
 
@@ -123,7 +96,7 @@ func (t *timeline) recordRequest(w *raftsim.World, e *trace.Event) {
 // flight at that time becomes open again.
 func (t *timeline) forgetAfter(end unit.Time) {
 	t.until = min(t.until, end)
-	t.tenures = slices.DeleteFunc(t.tenures, func(x tenure) bool { return x.from > end })
+	t.tenures = slices.DeleteFunc(t.tenures, func(x raftsim.Tenure) bool { return x.From > end })
 	t.stops = slices.DeleteFunc(t.stops, func(stop unit.Time) bool { return stop > end })
 	t.requests = slices.DeleteFunc(t.requests, func(x request) bool { return x.called > end })
 	for i, x := range t.requests {
@@ -162,14 +135,14 @@ func (r *Run) Strip() protocol.Strip {
 	}
 
 	t := &r.timeline
-	from, to := visibleRange(t.tenures, func(x tenure) bool { return x.from > now })
+	from, to := visibleRange(t.tenures, func(x raftsim.Tenure) bool { return x.From > now })
 	for i := from; i < to; i++ {
 		x := t.tenures[i]
-		span := spanOf(x.from, 0)
+		span := spanOf(x.From, 0)
 		if i+1 < len(t.tenures) {
-			span = spanOf(x.from, t.tenures[i+1].from)
+			span = spanOf(x.From, t.tenures[i+1].From)
 		}
-		strip.Tenures = append(strip.Tenures, protocol.Tenure{Span: span, Leader: int(x.leader), Term: int64(x.term)})
+		strip.Tenures = append(strip.Tenures, protocol.Tenure{Span: span, Leader: int(x.Leader), Term: int64(x.Term)})
 	}
 
 	from, to = visibleRange(t.requests, func(x request) bool { return x.called > now })

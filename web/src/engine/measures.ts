@@ -92,4 +92,12 @@ export const lag: Measure = {
   unfinished: ["no", "result"],
 };
 
-export const measures: readonly Measure[] = [noLeader, writeGap, latency, errors, terms, failedCompares, leaderChanges, downtime, tailLatency, lag];
+export const outage: Measure = {
+  name: "outage",
+  title: "Longest outage",
+  unit: "time",
+  suffix: "in its longest outage",
+  unfinished: ["still", "down"],
+};
+
+export const measures: readonly Measure[] = [noLeader, writeGap, latency, errors, terms, failedCompares, leaderChanges, downtime, tailLatency, lag, outage];

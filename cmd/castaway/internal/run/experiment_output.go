@@ -67,6 +67,11 @@ func (r *results) selectMeasures() (shown, equal, others []experiment.Measure) {
 			shown = append(shown, m)
 		}
 	}
+
+	// The outage says most about a fault. It's only listed last because the CSV's columns keep their order.
+	if i := slices.Index(shown, experiment.Outage); i > 0 {
+		shown = slices.Concat(shown[i:i+1], shown[:i], shown[i+1:])
+	}
 	return shown, equal, others
 }
 
@@ -101,6 +106,10 @@ func (r *results) printMeasures(out *terminal.Printer) {
 		return
 	}
 	out.Text("Measured " + r.formatPeriod() + ".")
+	startsLater := func(v *series) bool { return experiment.OutageStart(v.Scenario) > experiment.Start(v.Scenario) }
+	if slices.Contains(shown, experiment.Outage) && slices.ContainsFunc(r.all, startsLater) {
+		out.Text("Outages count from the first action on.")
+	}
 
 	var rows [][]string
 	for _, m := range shown {
