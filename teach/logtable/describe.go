@@ -1,12 +1,14 @@
 package logtable
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
 
 	"github.com/castaway-kv/castaway/internal/english"
+	"github.com/castaway-kv/castaway/internal/syntax"
 )
 
 // This file has the sentences that both the command and the page show.
@@ -20,7 +22,7 @@ const (
 
 // What each [Fate] means, for a legend.
 const (
-	SafeMeaning   = "safe"
+	SafeMeaning   = "safe: can’t be lost"
 	OpenMeaning   = "can still be lost"
 	DoomedMeaning = "can never be committed"
 )
@@ -46,7 +48,8 @@ func (s *Solution) DescribePossible() Statement {
 	case len(s.History) == 0:
 		return Statement{"Yes.", "Every cluster begins like this."}
 	}
-	return Statement{"Yes.", "Here is one way, with " + english.Count(len(s.History), "election") + "."}
+	way := "Here is one way, with " + english.Count(len(s.History), "election") + "."
+	return Statement{"Yes.", cmp.Or(s.describeSurprise(), way)}
 }
 
 // WhyNoFuture says why s answers neither WinnersQuestion nor SafeQuestion, or returns "".
@@ -66,9 +69,8 @@ const votingRule = "A member refuses if its own log is newer: " +
 
 // DescribeWinners answers WinnersQuestion. s must have a future.
 func (s *Solution) DescribeWinners() Statement {
-	list := listMembers(s.Winners)
 	return Statement{
-		Claim: strings.Replace(list, " and ", " or ", 1) + ".",
+		Claim: syntax.OneOf(Names(s.Winners)) + ".",
 		Why:   fmt.Sprintf("A winner needs %d of %d votes. %s", s.Majority(), len(s.Logs), votingRule),
 	}
 }
@@ -96,6 +98,21 @@ func (s *Solution) DescribeSafe() Statement {
 		d.Why += fmt.Sprintf(" %s can become such a leader in a later election.", listMembers(later))
 	}
 	return d
+}
+
+// DescribeCommit says what the marked leader may commit, or returns "" if there is none. s must have a future.
+func (s *Solution) DescribeCommit() string {
+	if s.Leader == Nobody {
+		return ""
+	}
+
+	leader := Name(s.Leader)
+	if s.Committable == "" {
+		return fmt.Sprintf("%s may commit nothing by counting copies, because no entry of its own term %d is on a "+
+			"majority.", leader, s.Term)
+	}
+	return fmt.Sprintf("%s may commit up to #%d, because that entry is from its own term %d and %d of %d members "+
+		"store it.", leader, len(s.Committable), s.Term, len(holdersOf(s.Logs, s.Committable)), len(s.Logs))
 }
 
 // laterWinners returns the members that can't win the next election, but a later one with their present logs.
@@ -152,14 +169,16 @@ func (s *Solution) DescribeEntry(c Cell) Statement {
 
 	switch s.FateOf(c) {
 	case Safe:
-		if len(holders) == len(s.Logs) {
-			return Statement{name + " is safe.", "Every member has it."}
+		why := "Every member has it."
+		if len(holders) < len(s.Logs) {
+			why = "Only " + leaders + " can ever win with their present logs, and they have it. A candidate without " +
+				"it has an older log than theirs, so they refuse, and the others are no majority."
 		}
-		return Statement{
-			name + " is safe.",
-			"Only " + leaders + " can ever win with their present logs, and they have it. A candidate without it has " +
-				"an older log than theirs, so they refuse, and the others are no majority.",
+		if s.Leader != Nobody && !s.Committable.has(entry) {
+			why += fmt.Sprintf(" Even so, %s can’t commit it by counting copies until an entry of term %d is on a "+
+				"majority.", Name(s.Leader), s.Term)
 		}
+		return Statement{name + " is safe.", why}
 	case Open:
 		rival := s.Overwriter(c)
 		why := Name(rival) + " lacks it, and can win."
@@ -330,6 +349,14 @@ func Names(members []int) []string {
 		names = append(names, Name(m))
 	}
 	return names
+}
+
+// nameLogs returns "S1’s log" or "the logs of S1 and S2".
+func nameLogs(members []int) string {
+	if len(members) == 1 {
+		return Name(members[0]) + "’s log"
+	}
+	return "the logs of " + listMembers(members)
 }
 
 func listMembers(members []int) string { return english.List(Names(members)) }

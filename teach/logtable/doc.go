@@ -5,7 +5,7 @@
 // tables.
 //
 // [Parse] reads a table, and [Solve] answers. Each "can" comes with a plan that has one [Step] for each term, which
-// package enact performs on the simulator. Each "can't" has a reason that marks the entries concerned.
+// package enact performs on the simulator. Each "can't" has a reason that names the entries concerned.
 //
 // # The model
 //
@@ -30,8 +30,8 @@
 //
 // # Can the logs occur?
 //
-// Three direct checks explain most impossible tables; see reason.go. A search decides the rest. It undoes the terms,
-// the last one first, and keeps what the members must have had before each.
+// Four direct checks explain most impossible tables; see reason.go and election.go. A search decides the rest. It
+// undoes the terms, the last one first, and keeps what the members must have had before each.
 //
 // A follower whose log is a prefix of the leader's may have received all of it in that term. This is the best case,
 // because the follower was then empty before, and could vote for anybody. So each member either is empty, or has its
@@ -62,7 +62,8 @@
 // # Which entries are safe?
 //
 // An entry is safe if every future leader has it, provided that no earlier leader is still at work. A table does not
-// show such a leader, which could write a newer entry, and then win with it. Safe does not mean committed.
+// show such a leader, which could write a newer entry, and then win with it. Safe does not mean committed: a
+// leader can't see the whole table, so it commits only up to an entry of its own term that a majority stores (§5.4.2).
 //
 // "The entries that all possible winners have" is the wrong rule. A leader can make a follower's log older, by sending
 // only the first entry in which they differ. Then a member can win that could not win before:

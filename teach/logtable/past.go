@@ -28,22 +28,23 @@ func findHistory(t *Table) ([]Step, *Reason) {
 	}
 
 	s := search{Table: t}
-	steps, reason := s.undoTermsFrom(maxTerm)
-	if reason != nil && len(t.Logs) >= minMembersForVanishing {
+	steps, lostTerm := s.undoTermsFrom(maxTerm)
+	if lostTerm != 0 && len(t.Logs) >= minMembersForVanishing {
 		s.guesses = guessEarlierLogs(t, maxTerm)
-		// If the guesses don't help, the first reason stays, because it is only about entries that the table shows.
-		if guessedSteps, failure := s.undoTermsFrom(maxTerm); failure == nil {
+		// The guesses may only move the failure to an earlier term. That term gives the better reason, unless it fails
+		// because of a guess, which the table doesn't show.
+		if guessedSteps, term := s.undoTermsFrom(maxTerm); term == 0 || t.isLostAsDrawn(term) {
 			steps = guessedSteps
-			reason = nil
+			lostTerm = term
 		}
 	}
-	if reason != nil {
-		return nil, reason
+	if lostTerm != 0 {
+		return nil, explainFailedSearch(t, lostTerm)
 	}
 
 	// A history with fewer terms is easier to follow.
 	for term := minTerm; term < maxTerm; term++ {
-		if shorter, failure := s.undoTermsFrom(term); failure == nil {
+		if shorter, lostTerm := s.undoTermsFrom(term); lostTerm == 0 {
 			return shorter, nil
 		}
 	}
@@ -118,27 +119,25 @@ type search struct {
 }
 
 // undoTermsFrom undoes the terms from lastTerm down to 1. It returns a history in which no term after lastTerm has a
-// leader, or the reason why there is none.
-func (s *search) undoTermsFrom(lastTerm int) ([]Step, *Reason) {
+// leader. If there is none, it returns the term whose leader can't have won, which is otherwise 0.
+func (s *search) undoTermsFrom(lastTerm int) (steps []Step, lostTerm int) {
 	nodes := s.finalNodes(lastTerm)
 	for term := lastTerm; term > 0; term-- {
 		if s.canSkip(term) {
 			continue
 		}
-		var refused []*node
-		if nodes, refused = s.undoTerm(nodes, term); len(nodes) == 0 {
-			return nil, explainRefusals(s.Table, term, refused)
+		if nodes = s.undoTerm(nodes, term); len(nodes) == 0 {
+			return nil, term
 		}
 	}
 
 	// Each remaining node is the beginning of a valid run. Follow the first one forwards, up to the table.
-	var steps []Step
 	for n := nodes[0]; n.next != nil; n = n.next {
 		if n.leader != Nobody {
 			steps = append(steps, Step{n.term, n.leader, slices.Clone(n.next.logs[:len(s.Logs)])})
 		}
 	}
-	return steps, nil
+	return steps, 0
 }
 
 // finalNodes returns the nodes with which the search begins. The first is the table itself, with any hidden log empty.
@@ -166,19 +165,13 @@ func (s *search) finalNodes(lastTerm int) []*node {
 }
 
 // undoTerm returns the nodes before a term, given those at its end. It tries each possible leader, and keeps one node
-// for each state in which that leader can win, or in which the term has no leader. refused has the nodes in which it
-// would have lost, except for those with a guess; explainRefusals needs them.
-func (s *search) undoTerm(after []*node, term int) (before, refused []*node) {
+// for each state in which that leader can win, or in which the term has no leader.
+func (s *search) undoTerm(after []*node, term int) (before []*node) {
 	members := len(s.Logs)
 	isKnown := map[state]bool{}
 	add := func(n node) {
 		losesElection := n.leader != Nobody && !canWin(n.logs[:members], n.logs[n.leader])
-		switch {
-		case losesElection:
-			if n.guessed == Nobody {
-				refused = append(refused, new(n))
-			}
-		case !isKnown[n.state]:
+		if !losesElection && !isKnown[n.state] {
 			isKnown[n.state] = true
 			before = append(before, new(n))
 		}
@@ -203,7 +196,7 @@ func (s *search) undoTerm(after []*node, term int) (before, refused []*node) {
 			}
 		}
 	}
-	return before, refused
+	return before
 }
 
 // undoLeader returns the node before a term that has the given leader, or Nobody. All entries of that term are removed.
@@ -237,7 +230,7 @@ func (s *search) mayGuess(end *state, served []int) bool {
 // term, and the writer in a term with entries. For any other term, it is Nobody and each member whose log is not empty.
 // Of several members with equal logs, the first stands for the others, unless its log is a guess.
 func (s *search) possibleLeaders(end *state, term int) []int {
-	if term == s.Term && s.Leader != Nobody {
+	if s.isMarked(term) {
 		return []int{s.Leader}
 	}
 	if writer := writerOf(end, term); writer != Nobody {

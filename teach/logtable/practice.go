@@ -1,6 +1,7 @@
 package logtable
 
 import (
+	"cmp"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -263,8 +264,9 @@ func (p Position) explainWinners(f *Feedback, mistaken []int) {
 func (p Position) explainPossible(f *Feedback) {
 	if p.Reason == nil {
 		f.Statement.Claim = "These logs can occur."
-		f.Statement.Why = "They differ only because leaders have failed before copying everything. " +
-			"The terms never go down, and each term begins after the same entries in all logs."
+		f.Statement.Why = cmp.Or(p.describeSurprise(),
+			"They differ only because leaders have failed before copying everything. "+
+				"The terms never go down, and each term begins after the same entries in all logs.")
 		return
 	}
 

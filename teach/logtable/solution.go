@@ -16,6 +16,8 @@ type Solution struct {
 	Winners []int
 	// Safe has the entries that every future leader has.
 	Safe Log
+	// Committable has the entries that the marked leader may commit by counting copies. All of them are safe.
+	Committable Log
 	// Futures has a run for each member that can lead some day with its present log. It goes on from the table, and
 	// ends when that member has copied its log to everybody.
 	Futures map[int][]Step
@@ -39,11 +41,26 @@ func Solve(t Table) *Solution {
 	leaders, safe := futureLeaders(t.Logs)
 	s.Winners = winnersOf(t.Logs)
 	s.Safe = safe
+	s.Committable = t.committable()
 	s.Futures = map[int][]Step{}
 	for _, m := range leaders {
 		s.Futures[m] = planElection(t.Logs, m, nextTerm)
 	}
 	return s
+}
+
+// committable returns the marked leader's log up to the last entry of its own term that a majority stores, or "" if
+// there is no such entry (§5.4.2).
+func (t *Table) committable() Log {
+	if t.Leader == Nobody {
+		return ""
+	}
+	for entry := t.Logs[t.Leader]; entry.lastTerm() == t.Term; entry = entry[:len(entry)-1] {
+		if len(holdersOf(t.Logs, entry)) >= t.Majority() {
+			return entry
+		}
+	}
+	return ""
 }
 
 // HasFuture reports whether s says who can win and what is safe. That needs logs that are possible, and all shown.

@@ -61,6 +61,9 @@ func summarize(s *Solution) string {
 		}
 		fates = append(fates, row)
 	}
+	if commit := s.DescribeCommit(); commit != "" {
+		text += "  " + commit + "\n"
+	}
 	return fmt.Sprintf("%s  Winners: %s Safe: %s\n  %s\n",
 		text, s.DescribeWinners().Claim, s.DescribeSafe().Claim, strings.Join(fates, " | "))
 }

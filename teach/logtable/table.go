@@ -57,6 +57,17 @@ func (t *Table) cellsOf(entry Log) (cells []Cell) {
 	return cells
 }
 
+// membersAt returns the member of each cell.
+func membersAt(cells []Cell) (members []int) {
+	for _, c := range cells {
+		members = append(members, c.Member)
+	}
+	return members
+}
+
+// isMarked reports whether the table marks the leader of term.
+func (t *Table) isMarked(term int) bool { return t.Leader != Nobody && term == t.Term }
+
 // The words of a row other than terms.
 const (
 	emptyMark  = "-"
@@ -208,7 +219,7 @@ func (t Table) String() string {
 func (t *Table) firstEntryOf(term int) (Cell, bool) {
 	hasTerm := func(l Log) bool { return l.before(term+1).lastTerm() == term }
 	member := slices.IndexFunc(t.Logs, hasTerm) // -1 is Nobody
-	if term == t.Term && t.Leader != Nobody {
+	if t.isMarked(term) {
 		member = t.Leader
 	}
 	if member == Nobody {

@@ -76,7 +76,9 @@ type Answers struct {
 type Future struct {
 	Winners logtable.Statement `json:"winners"`
 	Safe    logtable.Statement `json:"safe"`
-	Members []Member           `json:"members"`
+	// Commit says what the marked leader may commit, if there is one.
+	Commit  string   `json:"commit,omitempty"`
+	Members []Member `json:"members"`
 }
 
 // Member has the prospects of a member, and of each entry in its log.

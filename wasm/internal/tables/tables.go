@@ -85,7 +85,7 @@ func answersOf(s *logtable.Solution) *Answers {
 		return a
 	}
 
-	a.Future = &Future{Winners: s.DescribeWinners(), Safe: s.DescribeSafe()}
+	a.Future = &Future{Winners: s.DescribeWinners(), Safe: s.DescribeSafe(), Commit: s.DescribeCommit()}
 	for m := range s.Logs {
 		a.Future.Members = append(a.Future.Members, memberOf(s, m))
 	}

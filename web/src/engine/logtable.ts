@@ -11,13 +11,10 @@ export interface Cell {
 export interface Reason {
   kind: ReasonKind;
   sentences: string[];
-  /** Cells has the entries that the sentences call marked. */
+  /** Cells contains the entries that contradict each other or an election. Equal logs have the same cells in it. */
   cells: Cell[];
-  /**
-   * Elected is set for an election that can't have been won. It is the place of that leader's first entry, so the
-   * leader has won with the entries before it.
-   */
-  elected?: Cell;
+  /** Election is set for TooFewVotes and TooManyCopies. */
+  election?: LostElection;
 }
 
 /** Statement is a short answer, and the reason for it. */
@@ -85,7 +82,7 @@ export const safeQuestion = "Which entries are safe?";
 
 export const assumptions = "These answers assume the paper’s rules and fixed members, that the next election finds the logs as drawn, and that no earlier leader is still at work.";
 
-export const safeMeaning = "safe";
+export const safeMeaning = "safe: can’t be lost";
 
 export const openMeaning = "can still be lost";
 
@@ -101,5 +98,24 @@ export type ReasonKind =
   | "leader"
   /** TooFewVotes is a leader whose log was older than too many entries that conflict with each other. */
   | "votes"
-  /** TooManyCopies is like TooFewVotes, but needs the search to show that copies of an entry existed in time. */
+  /** TooManyCopies is like TooFewVotes, but also counts members whose logs don't conflict with each other. */
   | "copies";
+
+/** LostElection is an election that a table requires, but that its candidate can't have won. */
+export interface LostElection {
+  term: number;
+  /**
+   * FirstEntries contains every copy of the candidate's first own entry, so its log at the election consisted of the
+   * entries before those. For the marked leader, it contains only that member's cell, which may be empty.
+   */
+  firstEntries: Cell[];
+  refusals: Refusal[];
+}
+
+/** Refusal is an entry from before an election that made a log newer than the candidate's. */
+export interface Refusal {
+  /** Cells contains the entry in each log that the proof is about. */
+  cells: Cell[];
+  /** Votes is the number of members that provably had the entry in time, and therefore refused. */
+  votes: number;
+}

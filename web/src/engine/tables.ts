@@ -86,6 +86,8 @@ export interface Row {
 export interface Future {
   winners: logtable.Statement;
   safe: logtable.Statement;
+  /** Commit says what the marked leader may commit, if there is one. */
+  commit?: string;
   members: Member[];
 }
 

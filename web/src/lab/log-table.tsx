@@ -26,8 +26,8 @@ export function LogTablePane({ player }: { player: Player }) {
 const minColumns = 6;
 
 const legend: LegendItem[] = [
-  { sign: { term: 1, look: "safe" }, text: "committed" },
-  { sign: { term: 1, look: "open" }, text: "not known to be committed" },
+  { sign: { term: 1, look: "committed" }, text: "committed" },
+  { sign: { term: 1, look: "uncommitted" }, text: "not known to be committed" },
 ];
 
 /** Returns what stands for the entries that a row lacks. `last` is the last index of the member's whole log. */
@@ -45,7 +45,9 @@ function drawLogs({ members, logTable: { firstIndex, terms } }: Frame): TableDra
       name,
       isLeader: role === "leader",
       cells: log.map((entry, column) =>
-        entry === 0 ? undefined : { term: entry, look: firstIndex + column <= commit ? "safe" : "open" },
+        entry === 0
+          ? undefined
+          : { term: entry, look: firstIndex + column <= commit ? "committed" : "uncommitted" },
       ),
       filler: fillerOf(log, last),
       note: {

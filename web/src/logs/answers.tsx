@@ -31,7 +31,7 @@ export function AnswerList({ answers, watch }: { answers: Answers; watch: Watch 
         ))}
       </section>
       {future && <Answer question={winnersQuestion} statement={future.winners} />}
-      {future && <Answer question={safeQuestion} statement={future.safe} />}
+      {future && <Answer question={safeQuestion} statement={future.safe} remark={future.commit} />}
       {whyNoFuture && (
         <section>
           <p class="soft">{whyNoFuture}</p>
@@ -49,12 +49,14 @@ function Claim({ children }: { children: ComponentChildren }) {
   );
 }
 
-function Answer({ question, statement }: { question: string; statement: Statement }) {
+function Answer(props: { question: string; statement: Statement; remark?: string | undefined }) {
+  const { question, statement, remark } = props;
   return (
     <section>
       <h2>{question}</h2>
       <Claim>{statement.claim}</Claim>
       <p>{statement.why}</p>
+      {remark && <p>{remark}</p>}
     </section>
   );
 }

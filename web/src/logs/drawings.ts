@@ -6,6 +6,7 @@ import {
   openMeaning,
   possibleQuestion,
   type Reason,
+  type Refusal,
   safeMeaning,
   safeQuestion,
   winnersQuestion,
@@ -93,36 +94,44 @@ export function withFates(drawing: TableDrawing, future: Future): TableDrawing {
 /** Marks the entries that contradict each other. `majority` is the number of votes that a leader needs. */
 export function withReason(
   drawing: TableDrawing,
-  { cells, elected }: Reason,
+  { cells, election }: Reason,
   majority: number,
 ): TableDrawing {
   const marked = withRings(withRoomForNotes(drawing), cells, "wrong");
   const legend: LegendItem[] = [
-    { sign: { term: 1, look: "ghost", ring: "wrong" }, text: "a marked entry" },
+    {
+      sign: { term: 1, look: "ghost", ring: "wrong" },
+      text: election ? "a newer entry" : "the contradiction",
+    },
     ...drawing.legend,
   ];
-  if (!elected) return { ...marked, legend };
+  if (!election) return { ...marked, legend };
 
   // Only the leader's log at its election matters, and the entries that were newer.
-  const isCandidateEntry = (member: number, column: number) =>
-    member === elected.member && column < elected.column;
+  const { term, firstEntries, refusals } = election;
   const dimmed = mapCells(marked, (member, column) => {
-    if (isCandidateEntry(member, column)) return { ring: "picked" };
+    if (firstEntries.some((first) => member === first.member && column < first.column))
+      return { ring: "picked" };
     return isAmong(cells, member, column) ? {} : { look: "dim" };
   });
-  if (elected.column > 0)
+  if (firstEntries.some((first) => first.column > 0))
     legend.unshift({ sign: { term: 1, look: "ghost", ring: "picked" }, text: "the candidate’s log" });
 
-  const votes = `${majority} of ${drawing.rows.length}`;
-  return withNotes({ ...dimmed, legend }, { text: "", short: "vote" }, (member) => {
-    if (cells.some((cell) => cell.member === member)) {
-      return { kind: "remark", text: "one vote against", short: "no", tone: "bad" };
-    }
-    const isCandidate = member === elected.member;
-    return isCandidate
-      ? { kind: "remark", text: `needed ${votes} votes`, short: "", tone: "accent" }
-      : undefined;
+  return withNotes({ ...dimmed, legend }, { text: `election of term ${term}`, short: "votes" }, (member) => {
+    const isInRow = (cell: Cell) => cell.member === member;
+    const refusal = refusals.find((r) => r.cells.some(isInRow));
+    if (refusal) return { kind: "remark", ...describeCost(refusal), tone: "bad" };
+
+    const text = `needs ${majority} of ${drawing.rows.length} votes`;
+    return firstEntries.some(isInRow) ? { kind: "remark", text, short: "", tone: "accent" } : undefined;
   });
+}
+
+/** Says what an entry costs the candidate. Every row with that entry gets the same note. */
+function describeCost({ cells, votes }: Refusal): { text: string; short: string } {
+  if (votes === 0) return { text: "may cost a vote", short: "?" };
+  if (votes === cells.length) return { text: "costs 1 vote", short: "−1" };
+  return { text: "together cost 1 vote", short: `−1/${cells.length}` };
 }
 
 /** Draws all the answers that there are. */
@@ -141,6 +150,7 @@ export function captionOf({ possible, reason, future }: Answers): string[] {
     first,
     `${winnersQuestion} ${future.winners.claim}`,
     `${safeQuestion} ${future.safe.claim}`,
+    ...(future.commit ? [future.commit] : []),
     assumptions,
   ];
 }

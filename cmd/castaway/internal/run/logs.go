@@ -29,6 +29,9 @@ func newLogsCommand() *cobra.Command {
 the next election, and which entries are safe? The simulator confirms each "can"
 with a run.
 
+An entry is safe if every future leader has it, even if it isn't committed yet.
+If you mark a leader with "@", the command also says what it may commit.
+
 TABLE has a row for each of 3 to 7 members, with the term of each entry. Rows are
 separated by "|" or a line break. Put the table in quotes. If TABLE is "-", the
 command reads it from the standard input.
@@ -126,6 +129,8 @@ type logsJSON struct {
 	// Winners and Safe are null if they depend on a hidden log. Impossible logs have no winner and no safe entry.
 	Winners []string `json:"winners"`
 	Safe    *int     `json:"safe"`
+	// Committable is present only if the table marks a leader and Safe depends on no hidden log.
+	Committable *int `json:"committable,omitempty"`
 }
 
 func newLogsJSON(s *logtable.Solution) logsJSON {
@@ -136,6 +141,9 @@ func newLogsJSON(s *logtable.Solution) logsJSON {
 	if s.Reason != nil || s.HasFuture() {
 		j.Winners = logtable.Names(s.Winners)
 		j.Safe = new(len(s.Safe))
+	}
+	if s.HasFuture() && s.Leader != logtable.Nobody {
+		j.Committable = new(len(s.Committable))
 	}
 	return j
 }
@@ -161,6 +169,9 @@ func printSolution(p *terminal.Printer, s *logtable.Solution) {
 	if s.HasFuture() {
 		printAnswer(p, logtable.WinnersQuestion, s.DescribeWinners())
 		printAnswer(p, logtable.SafeQuestion, s.DescribeSafe())
+		if commit := s.DescribeCommit(); commit != "" {
+			p.Text(commit)
+		}
 	} else {
 		p.Break()
 		p.Text(s.WhyNoFuture())
@@ -189,7 +200,7 @@ const (
 var signMeanings = []struct{ sign, meaning string }{
 	{openSign, logtable.OpenMeaning},
 	{doomedSign, logtable.DoomedMeaning},
-	{markedSign, "a marked entry"},
+	{markedSign, "an entry that the reason is about"},
 }
 
 // printLogs prints the table of s, with a sign at each entry that is marked or not safe, and a legend for the signs.

@@ -173,6 +173,7 @@ function Cell({ cell, box, size }: { cell: CellDrawing; box: Box; size?: number 
       {term !== undefined && (
         <>
           {look === "doomed" ? <path class="hatching" d={hatching(box)} /> : <rect class="body" {...shape} />}
+          {look === "safe" && <rect class="underline" {...underlineOf(box)} rx={1.5} />}
           <rect class={`edge ${ring ?? ""}`} {...shape} />
           {size !== undefined && (
             <Label {...middleOf(box)} size={term > 9 ? size * 0.9 : size} anchor="middle">
@@ -202,6 +203,12 @@ function hatching(box: Box): string {
     path += `M${box.x + inset + left} ${box.y + inset + sum - left}l${length} ${-length}`;
   }
   return path;
+}
+
+/** Returns a bar below the term of a cell. */
+function underlineOf({ x, y, width, height }: Box): Box {
+  const thickness = height < 30 ? 2 : 3;
+  return { x: x + width / 4, y: y + height * 0.88 - thickness, width: width / 2, height: thickness };
 }
 
 /** Returns a square on the top right corner of a cell. */
