@@ -121,6 +121,11 @@ var randomMoves = []string{
 }
 
 func TestRandomVisits(t *testing.T) {
+	if *printedVisit >= 0 {
+		printVisit(t, uint64(*printedVisit))
+		return
+	}
+
 	// Chance rarely finds what these two show.
 	counts := claimCounts{}
 	withLab(t, func(l *lab) {
