@@ -164,6 +164,7 @@ func TestSurprisesAreExplained(t *testing.T) {
 		{"5", "ask S1; ask S3; ask S3; write Ann pizza S1", "S1 does not lead, so Ann goes to S3"},
 		{"7", "join S3; ask S3", "S1 and S2 store cola"},
 		{"8", "restart S3; ask S3; read Bob S3", "has committed its log without sushi"},
+		{"8", "ask S1; wait", "S2 hears that sushi is committed"},
 		{"9", "cut S1; ask S2", "S1 has not heard of that yet, and keeps its crown"},
 	} {
 		v := dareOf(t, test.lesson).view(t, Query{Moves: strings.Split(test.moves, "; ")})
@@ -235,15 +236,10 @@ func (r run) findUnfairness(t *testing.T, lesson string, moves []string, before,
 	}
 
 	members := v.Turn.Still().Cluster.Members
-	omitsRoutine := raftplay.LevelOptions(r.Topics).OmitsRoutineReplication
 	for i, m := range members {
-		hasChanged := !reflect.DeepEqual(m.Pair, before.Turn.Still().Cluster.Members[i].Pair)
-		// It is routine that a follower takes over the plan that another member has, or has had until this move.
-		hasSamePlan := func(other raftplay.Member) bool { return other.ID != m.ID && reflect.DeepEqual(other.Pair, m.Pair) }
-		isRoutine := slices.ContainsFunc(slices.Concat(members, before.Turn.Still().Cluster.Members), hasSamePlan)
-		isOmitted := omitsRoutine && isRoutine
-		needsSentence := slices.Contains(r.Topics, raftplay.Commits) && !isOmitted
-		if hasChanged && needsSentence && !strings.Contains(story, m.Name) {
+		old := before.Turn.Still().Cluster.Members[i]
+		hasChanged := !reflect.DeepEqual(m.Pair, old.Pair) && slices.Contains(r.Topics, raftplay.Commits)
+		if hasChanged && !strings.Contains(story, m.Name) {
 			return m.Name + " changes its plan silently"
 		}
 	}

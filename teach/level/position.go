@@ -99,7 +99,11 @@ func (p *position) play(m move) {
 // endMove collects the narration and the pictures of the last move from the recorder.
 func (p *position) endMove() {
 	turn := p.recorder.EndTurn()
-	p.story = append(slices.Clip(p.story), Step{withoutRoutine(turn.Narration)})
+	notes := withoutRoutine(turn.Narration)
+	if len(notes) == 0 { // every move except a wait has a sentence
+		notes = []raftplay.Note{{Text: "The messages arrive."}}
+	}
+	p.story = append(slices.Clip(p.story), Step{notes})
 	p.turn = raftplay.Turn{Beats: turn.Beats}
 	p.decisions = slices.DeleteFunc(turn.Narration, func(n raftplay.Note) bool { return !n.IsDecision })
 }

@@ -33,8 +33,10 @@
 //   - A wrong rule is a bug that was put into the cluster's [raft.Rules] on purpose. A level is an exercise in which
 //     the learner has to expose one.
 //   - A sentence is routine if it says only that a request or an election went as usual.
-//   - A tag is a hidden label on a sentence, by which later code finds it. To withdraw a sentence is to delete it from
-//     the current turn. For example, "Ann asks S1" is withdrawn when Ann gets her response.
+//   - A tag says what a sentence is about, so that rewording it never changes what the narrator does. To withdraw a
+//     sentence is to delete it from the current turn. For example, "Ann asks S1" is withdrawn when Ann gets her
+//     response.
+//   - A sentence about an election is moot if its message turned out to change nothing; see findMoot.
 //   - A fact is news if it has not been reported yet; see factSet.
 //
 // The sentences use the lessons' words: a leader has a "crown", and a member's "plan" is its value of [LunchKey].

@@ -32,9 +32,13 @@ func (r *Recorder) LastChange() unit.Time { return max(r.lastSentence, r.lastPro
 // Narration returns the sentences of this turn so far, and its outcome: one sentence that sums it up, or "". If
 // isAtRest is set, they include the sentences that would close the turn, such as why a request still waits.
 func (r *Recorder) Narration(isAtRest bool) (notes []Note, outcome string) {
+	// The turn may continue, so the original must not keep the closing sentences.
 	if isAtRest {
-		r = r.Clone(r.world) // the turn may continue, so the original must not keep the closing sentences
+		r = r.Clone(r.world)
 		r.conclude(atRest)
+	} else if len(r.repeaters) > 0 { // an endless election might never come to rest
+		r = r.Clone(r.world)
+		r.describeLostElections()
 	}
 	return r.notes(), r.outcome
 }

@@ -117,11 +117,8 @@ func (r *Recorder) describeRaft(f flight) (m Message) {
 		if message.Length == 0 {
 			return m // it only asks how much has arrived
 		}
-		m = Message{Label: "the result", Tone: ToneEntry}
+		m = Message{Label: "snapshot", Tone: ToneEntry}
 		m.Details = []string{fmt.Sprint("of #1 to #", message.Snapshot.Last.Index)}
-		if r.ExplainsSnapshots {
-			m.Label = "snapshot"
-		}
 	case *raft.InstallSnapshotReply:
 		if message.Match > 0 { // the other replies acknowledge only a part of the snapshot
 			m = Message{Label: "got it", Tone: ToneYes}
@@ -129,12 +126,12 @@ func (r *Recorder) describeRaft(f flight) (m Message) {
 	case *raft.ForwardProposal:
 		m = Message{Label: FormatEntry(&raft.Entry{Data: message.Data}), Tone: ToneRequest}
 	case *raft.ReadIndex:
-		if r.ExplainsReadIndex {
+		if r.Shows(Reads) {
 			isLeaseQuery := message.Query != "" // a follower forwards lease renewals this way
 			m = Message{Label: "may I answer?", Tone: ToneRequest, Minor: isLeaseQuery}
 		}
 	case *raft.ReadIndexReply:
-		if r.ExplainsReadIndex {
+		if r.Shows(Reads) {
 			isLeaseQuery := message.Result != ""
 			m = Message{Label: "go ahead", Tone: ToneYes, Minor: isLeaseQuery}
 		}
@@ -224,9 +221,9 @@ func formatLastEntry(last raft.Position) string {
 
 func formatPosition(p raft.Position) string { return fmt.Sprintf("#%d of term %d", p.Index, p.Term) }
 
-// describeAppend returns the arrow for an AppendEntries. The label names its entries. If it has none that are drawn,
-// the label is the first of these purposes that the topics include: to confirm a read, to find where the logs agree, to
-// announce a commit, to reset the election timer, or to introduce a new leader.
+// describeAppend returns the arrow for an AppendEntries. The label names its entries. If it has none, the label is the
+// first of these purposes that the topics include: to confirm a read, to find where the logs agree, to announce a
+// commit, to reset the election timer, or to introduce a new leader.
 func (r *Recorder) describeAppend(f *flight, request *raft.AppendEntries) Message {
 	var details []string
 	if r.Shows(PreviousEntry) && request.Prev.Index > 0 {
@@ -241,18 +238,14 @@ func (r *Recorder) describeAppend(f *flight, request *raft.AppendEntries) Messag
 	matches := prev.Term == request.Prev.Term || isPrevCompacted
 	hasArrived := f.fate == delivered && request.Term >= f.to.Term // the receiver rejects an older term
 	commits := r.raisesCommit(f, request, matches)
-	isHeld := r.HoldsMessages && f.fate == InFlight && f.to.Up
+	isHeld := f.fate == InFlight && f.to.Up
 	isNewLeader := f.to.Leader == 0 || f.to.Term != request.Term
 
 	heartbeat := func(label string, isMinor bool) Message {
 		return Message{Label: label, Tone: ToneEntry, Minor: isMinor}
 	}
-	entries := request.Entries
-	for len(entries) > 0 && r.isHidden(entries[len(entries)-1]) {
-		entries = entries[:len(entries)-1]
-	}
 
-	switch {
+	switch entries := request.Entries; {
 	case len(entries) > 0:
 		label := FormatEntry(&entries[len(entries)-1])
 		if r.Shows(Logs) {
@@ -283,7 +276,7 @@ func (r *Recorder) describeAppend(f *flight, request *raft.AppendEntries) Messag
 // check.
 func (r *Recorder) raisesCommit(f *flight, request *raft.AppendEntries, matches bool) bool {
 	if f.fate == delivered {
-		return r.member(f.to.ID).Commit > f.to.Commit
+		return r.state(f.to.ID).Commit > f.to.Commit
 	}
 
 	// A message that has not arrived has had no effect, so only its content can tell.

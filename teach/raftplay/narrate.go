@@ -69,29 +69,12 @@ type thisTurn struct {
 	sentences []sentence
 	// outcome sums the turn up, or is "".
 	outcome string
-	// candidates have asked for votes, and heard lists those whose request has reached anybody.
-	candidates, heard []raft.ID
-	// repeaters are the candidates whose latest attempt ShortensRepeatedElections has shortened.
-	repeaters []raft.ID
-	// winner is the last member that has won an election, or 0.
-	winner raft.ID
-	// hasWriteNews is set if a waiting write has been sent, or has got another copy.
-	hasWriteNews bool
+	elections
 	// commitAtStart is the cluster's commit index at the start of the turn. A member that only now gets an entry up to
 	// that index is catching up.
 	commitAtStart raft.Index
 	// successes counts the requests that have succeeded.
 	successes int
-}
-
-// sentence is a Note whose subjects are still being collected. Its Text is the predicate for a single one.
-type sentence struct {
-	Note
-	subjects []raft.ID
-	plural   string
-	time     unit.Time
-	// tag, if set, lets later code find this sentence, usually in order to withdraw it.
-	tag string
 }
 
 // factSet holds the facts that have been reported, so that the narrator does not repeat them. A fact is a list of
@@ -152,74 +135,11 @@ func (n narrator) clone() narrator {
 	n.waiters = slices.Clone(n.waiters)
 	n.sentences = slices.Clone(n.sentences)
 
-	// These slices never change in place. Clipping them makes the next append copy them.
-	n.candidates = slices.Clip(n.candidates)
-	n.heard = slices.Clip(n.heard)
-	n.repeaters = slices.Clip(n.repeaters)
+	// The logs never change in place. Clipping them makes the next append copy them.
 	for id, log := range n.logs {
 		n.logs[id] = slices.Clip(log)
 	}
 	return n
-}
-
-// maxSentences is the limit of ShortensLongTurns. A longer turn keeps its first sentences and its latest, and has an
-// ellipsis between them.
-const maxSentences = 16
-
-// Say adds a sentence to this turn.
-func (r *Recorder) Say(text string) { r.add("%s", text) }
-
-// add appends a whole sentence to this turn. It returns the sentence so that the caller can set its tag or tone. That
-// pointer is valid until the next sentence is added or withdrawn.
-func (r *Recorder) add(format string, args ...any) *sentence {
-	if r.ShortensLongTurns && len(r.sentences) >= maxSentences {
-		// Replacing two sentences by one makes room. From the second time on, the first of them is the old ellipsis.
-		const middle = maxSentences / 2
-		r.sentences = slices.Replace(r.sentences, middle, middle+2, sentence{Note: Note{Text: "…"}})
-	}
-
-	r.lastSentence = r.world.Now()
-	note := Note{Text: fmt.Sprintf(format, args...), Beat: len(r.beats)}
-	r.sentences = append(r.sentences, sentence{Note: note, time: r.lastSentence})
-	return &r.sentences[len(r.sentences)-1]
-}
-
-// addAbout adds a sentence whose subject is member id, given its predicate in both forms: "stores tea", "store tea". If
-// this turn already has a sentence with that predicate, id joins its subjects instead: "S2 and S3 store tea." With
-// KeepsEventOrder, it joins only a recent sentence.
-func (r *Recorder) addAbout(id raft.ID, singular, plural string) *sentence {
-	i := slices.IndexFunc(r.sentences, func(s sentence) bool {
-		isRecent := r.world.Now()-s.time < LevelLatency
-		return s.Text == singular && (isRecent || !r.KeepsEventOrder)
-	})
-	if i < 0 {
-		r.add("%s", singular).plural = plural
-		i = len(r.sentences) - 1
-	}
-
-	s := &r.sentences[i]
-	if !slices.Contains(s.subjects, id) {
-		s.subjects = with(s.subjects, id)
-		r.lastSentence = r.world.Now()
-	}
-	return s
-}
-
-// with returns a sorted copy of ids that includes id.
-func with(ids []raft.ID, id raft.ID) []raft.ID {
-	return slices.Compact(slices.Sorted(slices.Values(append(slices.Clip(ids), id))))
-}
-
-// addReply reports a decision of member id, which the figure shows in the next beat, when its reply arrives.
-func (r *Recorder) addReply(id raft.ID, singular, plural string) {
-	s := r.addAbout(id, singular, plural)
-	s.Beat = len(r.beats) + 1
-	s.IsDecision = true
-}
-
-// withdraw removes all sentences of this turn that have the given tag.
-func (r *Recorder) withdraw(tag string) {
-	r.sentences = slices.DeleteFunc(r.sentences, func(s sentence) bool { return s.tag == tag })
 }
 
 // narrateStep describes the step that the world has just made.
@@ -244,10 +164,14 @@ func (r *Recorder) narrateStep() {
 
 	// Commits come after the changes of the log, because a follower stores an entry before it commits it.
 	id := r.world.Inspector().LastStepped()
-	if id != 0 && r.ExplainsEachMember && r.Shows(Commits) {
-		r.describeSafeEntries(new(r.state(id)))
+	if id == 0 {
+		return
 	}
-	if id != 0 && r.hasSavedWaitingWrite(id) {
+	isApplied := func(e trace.Event) bool { return e.Kind == trace.EntryApplied }
+	if r.Shows(Commits) && !r.Shows(Indexes) && !r.IsBusy && slices.ContainsFunc(events, isApplied) {
+		r.describeCommittedEntries(new(r.state(id)))
+	}
+	if r.hasSavedWaitingWrite(id) {
 		r.lastProgress = r.world.Now() // the write has one more copy, so the cluster was not at rest before
 	}
 }
@@ -353,6 +277,7 @@ func (r *Recorder) addFallback(text string) {
 // e.Peer the receiver. Most of its sentences explain how the receiver reacts to a delivery.
 func (r *Recorder) describeMessage(e *trace.Event) {
 	r.releaseUnsent(func(a *announcement) bool { return a.isSentIn(e) })
+	r.trackBallots(e)
 
 	// A reaction is explained by comparing the receiver's state before and after the step. That works only if the
 	// receiver still runs, and this is the step's only delivery. A member that resumes handles many in one step.
@@ -366,7 +291,8 @@ func (r *Recorder) describeMessage(e *trace.Event) {
 		if canExplain {
 			r.describePreVote(e.Peer, e.Member, m)
 		} else if e.Kind == trace.MessageSent {
-			r.describeCandidacy(e.Member, "asks whether it could win", "ask whether they could win")
+			a := attempt{e.Member, m.Term, true}
+			r.describeCandidacy(a, "asks whether it could win", "ask whether they could win")
 		}
 	case *raft.AppendEntries:
 		if canExplain {
@@ -420,40 +346,9 @@ const (
 // conclude adds the sentences that close a turn. They report what has failed to happen: candidates that have not won,
 // old leaders that have not stepped down, and requests without a response.
 func (r *Recorder) conclude(end turnEnd) {
-	r.describeLostElections(end)
+	r.describeLostElections()
 	r.describeRivals()
 	r.describeWaitingRequests(end)
-	if len(r.sentences) == 0 && r.NarratesEveryTurn {
-		r.add("The messages arrive.") // every other move has a sentence
-	}
-}
-
-// notes returns the sentences of this turn in their final form, with the subjects in front of each predicate.
-func (r *Recorder) notes() (notes []Note) {
-	var lastSubjects []raft.ID
-	beat := 0
-	lastBeat := max(0, len(r.beats)-1)
-	for _, s := range r.sentences {
-		// A sentence appears no earlier than the one before it, and no later than the last beat.
-		beat = max(beat, s.Beat)
-		beat = min(beat, lastBeat)
-		s.Beat = beat
-
-		// Under a wrong rule, the usual course of a request may be the very thing that goes wrong.
-		if r.ShortensLongTurns && s.tag == routine && r.world.Config().Bug == "" {
-			s.IsRoutine = true
-		}
-
-		// A long list of members is not repeated in the next sentence.
-		if len(s.subjects) > 2 && slices.Equal(s.subjects, lastSubjects) {
-			s.Text = "They " + s.plural + "."
-		} else if len(s.subjects) > 0 {
-			s.Text = listMembers(s.subjects) + " " + english.Plural(len(s.subjects), s.Text, s.plural) + "."
-		}
-		lastSubjects = s.subjects
-		notes = append(notes, s.Note)
-	}
-	return notes
 }
 
 // listMembers returns "S1, S2 and S3".

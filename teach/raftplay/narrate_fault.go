@@ -49,7 +49,7 @@ func (r *Recorder) isInTitle() bool {
 }
 
 // quorumTag is the tag of the sentences of describeQuorum.
-const quorumTag = "quorum"
+var quorumTag = tag{kind: quorumCount}
 
 // describeQuorum says, with ExplainsQuorum, whether the leader still reaches a quorum after a fault or a repair. It
 // says nothing if the leader reaches all voters. The sentences replace those about an earlier fault of this turn.
@@ -120,11 +120,11 @@ func (r *Recorder) describeStart(e *trace.Event) {
 	case isFirstStart && e.Time == 0: // the whole cluster starts
 	case isFirstStart:
 		r.add("%s starts with an empty disk.", name)
-	case vote != 0 && !isRemembered && (r.Shows(Votes) || r.ExplainsRestarts):
+	case vote != 0 && !isRemembered && r.Shows(Elections):
 		r.add("%s is back, and has forgotten its vote for %s.", name, whom).IsDecision = true
 	case vote != 0 && r.Shows(Votes):
 		r.add("%s is back, and finds its vote for %s on its disk.", name, whom).IsDecision = true
-	case r.ExplainsRestarts:
+	case r.Shows(Terms) && r.Shows(Logs):
 		r.withdraw(quorumTag) // the count may no longer be true
 		disk := fmt.Sprintf(", with term %d and a log up to #%d from", e.Term, e.Index)
 		r.addAbout(e.Member, "starts as a follower"+disk+" its disk", "start as followers"+disk+" their disks")
@@ -135,7 +135,7 @@ func (r *Recorder) describeStart(e *trace.Event) {
 
 	// The commitIndex is not saved, so the member can't apply its log until a leader says what is committed.
 	hasLostPlan := e.Index > 0 && r.lostCommits[e.Member] > 0
-	if r.ExplainsEachMember && r.Shows(Values) && hasLostPlan {
+	if r.Shows(Values) && hasLostPlan {
 		r.add("It gets its plan back when a leader confirms its log.")
 	}
 }
@@ -152,7 +152,10 @@ func (r *Recorder) describeAction(e *trace.Event) {
 	r.lastSentence = e.Time
 	switch a := e.Action.(type) {
 	case action.Timeout:
-		clear(r.saidOfElection) // the reader has asked for this election, so describe it even if it is a repetition
+		// The reader has asked for this election, so describe it, unless it only repeats one of this turn.
+		if len(r.candidates) == 0 {
+			clear(r.saidOfElection)
+		}
 		return
 	case action.Partition, action.Heal, action.Kill, action.Pause, action.Resume:
 		defer r.describeQuorum() // the consequence follows the sentence about the action

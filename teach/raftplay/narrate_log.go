@@ -133,21 +133,17 @@ func (r *Recorder) describeFollowerLog(id raft.ID, m *raft.State, removed, added
 		return
 	}
 
-	if r.OmitsRepairedMismatches {
-		r.withdraw(mismatchTag(id))
-	}
+	r.withdraw(tag{mismatch, int(id)}) // the leader has repaired the log
 
 	erased := r.listEntries(removed)
 	stored := r.listEntries(added)
-	if !r.NamesOnlyWrites && r.Shows(NoOps) { // a counterexample may consist of no-ops
+	if r.Shows(Indexes) { // a counterexample may consist of no-ops
 		erased = formatEntries(removed)
 		stored = formatEntries(added)
 	}
 
 	isRunning := r.world.Replica(id) != nil && r.before[id].Up // false if it has crashed or started in this step
 	isCatchingUp := len(added) > 0 && added[0].Index <= min(r.commitAtStart, m.Commit) && m.Leader != 0
-	// An entry of an earlier term, or one that is committed already, does not reach a follower in the usual way.
-	isUsualCopy := len(added) > 0 && added[0].Term == m.Term && added[0].Index > r.commitAtStart
 	switch {
 	case !isRunning && erased != "" && removed[0].Index > r.before[id].Durable:
 		r.add("%s had not saved %s yet.", raft.Name(id), erased)
@@ -160,15 +156,11 @@ func (r *Recorder) describeFollowerLog(id raft.ID, m *raft.State, removed, added
 		}
 		r.describeTruncation(id, erased, stored)
 		r.describeErasure(removed)
-	case r.OmitsRoutineReplication && isUsualCopy: // the picture shows that
 	case stored != "" && !r.SummarizesReplication:
 		r.addAbout(id, "stores "+stored, "store "+stored)
 	case r.SummarizesReplication && isCatchingUp:
-		r.addAbout(id, "catches up from "+raft.Name(m.Leader), "catch up from "+raft.Name(m.Leader))
-	}
-
-	if stored != "" && erased == "" {
-		r.hasWriteNews = true
+		from := " up from " + raft.Name(m.Leader)
+		r.addAbout(id, "catches"+from, "catch"+from).tag = tag{catchUp, int(id)}
 	}
 }
 
@@ -182,7 +174,9 @@ func (r *Recorder) describeTruncation(id raft.ID, erased, stored string) {
 	} else if r.SummarizesReplication {
 		object += " from the log" // no earlier sentence has said where the follower had them
 	}
-	r.addAbout(id, verb+"s "+object, verb+" "+object).IsDecision = true
+	s := r.addAbout(id, verb+"s "+object, verb+" "+object)
+	s.IsDecision = true
+	s.tag = tag{catchUp, int(id)}
 }
 
 // describeErasure says, with ExplainsSafety, whether it matters that a follower has erased the writes of narrated
@@ -271,7 +265,7 @@ func (r *Recorder) describeLogCheck(follower, leader raft.ID, m *raft.AppendEntr
 		r.addAbout(follower, "keeps"+both, "keep"+both).IsDecision = true
 		return
 	}
-	if r.ExplainsEachMember {
+	if !r.SummarizesReplication {
 		r.describeSurplus(follower, leader)
 	}
 }
@@ -307,7 +301,7 @@ func (r *Recorder) describeRejection(follower, leader raft.ID, m *raft.AppendEnt
 		return ok && receiver == leader && !reply.Success
 	}
 	sayNo := func(singular, plural string) {
-		r.announce(announcement{sender: follower, matches: isRejection, singular: singular, plural: plural})
+		r.announce(announcement{newDecision(follower, singular, plural), isRejection})
 	}
 
 	// A heartbeat has no entries, but its refusal also makes the leader send those that the follower lacks.
@@ -323,15 +317,12 @@ func (r *Recorder) describeRejection(follower, leader raft.ID, m *raft.AppendEnt
 		rest := " not have the same log as " + name + ", which sends more of its own"
 		s := r.addAbout(follower, "does"+rest, "do"+rest)
 		s.Beat++ // the figure shows the refusal in the next beat
-		s.tag = mismatchTag(follower)
+		s.tag = tag{mismatch, int(follower)}
 	}
 }
 
-// mismatchTag marks the sentence which says that the log of a follower differs from its leader's.
-func mismatchTag(follower raft.ID) string { return fmt.Sprint("mismatch ", follower) }
-
-// describeLoss says what a running follower misses because m was dropped: the entries that it lacks, and with
-// ExplainsEachMember, a commit. It reports each only once, although the leader repeats m.
+// describeLoss says what a running follower misses because m was dropped: the entries that it lacks, and a commit.
+// It reports each only once, although the leader repeats m.
 func (r *Recorder) describeLoss(follower, leader raft.ID, m *raft.AppendEntries) {
 	if r.world.Replica(follower) == nil || !r.Shows(Leaders) {
 		return
@@ -349,9 +340,9 @@ func (r *Recorder) describeLoss(follower, leader raft.ID, m *raft.AppendEntries)
 		if r.TracksRequests {
 			r.describeLog(leader)
 		}
-		r.addAbout(follower, "does not get "+missed, "don’t get "+missed).tag = routine
+		r.addAbout(follower, "does not get "+missed, "don’t get "+missed).tag.kind = routine
 	}
-	if r.ExplainsEachMember && r.Shows(Commits) {
+	if !r.SummarizesReplication && r.Shows(Commits) {
 		r.describeMissedCommit(follower, leader, m.Commit)
 	}
 }
@@ -401,18 +392,12 @@ func (r *Recorder) describeApplied(e *trace.Event) {
 	}
 }
 
-// describeSafeEntries says which entries a member has committed in this step, which explains why the value that it
-// shows changes. It omits those that describeApplied has sentences for.
-func (r *Recorder) describeSafeEntries(m *raft.State) {
+// describeCommittedEntries says which entries a member has committed in this step, which explains why the value that
+// it shows changes.
+func (r *Recorder) describeCommittedEntries(m *raft.State) {
 	var entries []raft.Entry
 	for i := r.before[m.ID].Commit + 1; i <= m.Commit; i++ {
-		own, _ := r.world.Inspector().Entry(m.ID, i)
-		theirs, _ := r.world.Inspector().Entry(m.Leader, i)
-		_, op := decode(&own)
-		x := r.findWaiting(op)
-		// describeApplied reports an entry that differs from the leader's, and a commit that a client waits for.
-		isDescribed := m.Role == raft.Leader && x != nil && x.isCommitted
-		if own.Data == theirs.Data && !isDescribed {
+		if own, _ := r.world.Inspector().Entry(m.ID, i); r.needsCommitSentence(m, &own) {
 			entries = append(entries, own)
 		}
 	}
@@ -427,16 +412,34 @@ func (r *Recorder) describeSafeEntries(m *raft.State) {
 		r.add("That also commits the earlier %s.", names)
 	case m.Role == raft.Leader && !r.rules.MayCommit(entries[0].Term, m.Term):
 		r.add("%s commits an entry of its own term, and %s with it.", raft.Name(m.ID), names)
-	case m.Role == raft.Leader && r.OmitsRoutineReplication:
-		r.add("%s commits %s.", raft.Name(m.ID), names)
 	case m.Role == raft.Leader:
 		copies := r.countCopies(m, m.Commit)
 		voters := len(m.Members.Voters)
 		r.add("%s commits %s once %d of %d have confirmed.", raft.Name(m.ID), names, copies, voters)
-	case r.OmitsRoutineReplication && !r.Shows(Reads): // in a lesson on reads, it matters when a follower hears that
 	default:
-		r.addAbout(m.ID, "hears that "+r.formatCommitted(entries), "hear that "+r.formatCommitted(entries))
+		news := r.formatCommitted(entries)
+		r.addAbout(m.ID, "hears that "+news, "hear that "+news).tag.kind = routine
 	}
+}
+
+// needsCommitSentence reports whether no other sentence covers that member m has committed e. A summary mentions only
+// what a new leader has inherited, and what a follower hears in a later turn than the commit.
+func (r *Recorder) needsCommitSentence(m *raft.State, e *raft.Entry) bool {
+	_, op := decode(e)
+	if m.Role == raft.Leader {
+		isInherited := e.Term < m.Term && op >= 0 && r.Follows(r.world.Record().Op(op).Name)
+		return (isInherited || !r.SummarizesReplication) && r.isCommitNews(m.ID, e.Index)
+	}
+
+	theirs, _ := r.world.Inspector().Entry(m.Leader, e.Index)
+	hasCaughtUp := slices.ContainsFunc(r.sentences, func(s sentence) bool { return s.tag == tag{catchUp, int(m.ID)} })
+	isLate := e.Index <= r.commitAtStart && r.winner == 0 && !hasCaughtUp
+	return e.Data == theirs.Data && (isLate || !r.SummarizesReplication) // describeApplied reports a difference
+}
+
+// isCommitNews reports whether no sentence has yet said that a leader commits index i, and assumes that one now will.
+func (r *Recorder) isCommitNews(leader raft.ID, i raft.Index) bool {
+	return r.said.isNews("commit", leader, r.state(leader).Term, i)
 }
 
 // formatCommitted returns "tea is committed" or "tea and cola are committed".
@@ -473,16 +476,17 @@ func (r *Recorder) describeTransfer(follower, leader raft.ID, m *raft.InstallSna
 func (r *Recorder) describeSnapshot(e *trace.Event) {
 	covered := fmt.Sprint(" snapshot of #1 to #", e.Index)
 	if e.Kind == trace.SnapshotInstalled {
-		r.addAbout(e.Member, "installs the"+covered, "install the"+covered)
+		r.addAbout(e.Member, "installs the"+covered, "install the"+covered).tag = tag{catchUp, int(e.Member)}
 		r.outcome = raft.Name(e.Member) + " has got a snapshot instead of the entries that it had missed."
 		return
 	}
 
 	// A snapshot matters if a member may need it. The first one also changes how the logs are drawn.
 	lags := func(f raft.FollowerState) bool { return f.Match < e.Index && !r.reaches(e.Member, f.ID) }
-	isFirst := r.ExplainsSnapshots && r.said.isNews("snapshot")
+	isFirst := r.said.isNews("snapshot")
 	if !r.IsBusy && (isFirst || slices.ContainsFunc(r.state(e.Member).Followers, lags)) {
-		r.withdraw("snapshot")
-		r.add("%s saves a%s, so that it can discard the oldest entries.", raft.Name(e.Member), covered).tag = "snapshot"
+		r.withdraw(tag{kind: savedSnapshot})
+		s := r.add("%s saves a%s, so that it can discard the oldest entries.", raft.Name(e.Member), covered)
+		s.tag.kind = savedSnapshot
 	}
 }

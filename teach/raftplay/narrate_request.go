@@ -29,11 +29,13 @@ type waitingRequest struct {
 	hasArrived bool
 	// isCommitted is set once describeCommit has reported its commit.
 	isCommitted bool
+	// reason is the last explanation of why it waits.
+	reason string
 }
 
 // tag returns the tag for a provisional sentence about the request, such as "Ann asks S1". Such a sentence is withdrawn
 // when the request is committed or ends, or when a sentence says why it waits.
-func (x *waitingRequest) tag() string { return fmt.Sprint("request ", x.op) }
+func (x *waitingRequest) tag() tag { return tag{provisional, x.op} }
 
 // isAppended reports whether a leader has appended the request to its log.
 func (x *waitingRequest) isAppended() bool { return x.leader != 0 }
@@ -43,18 +45,14 @@ func (x *waitingRequest) awaitsCommit() bool { return x.isAppended() && !x.isCom
 
 // progressTag returns the tag for a sentence about the replication of x. request is what x has sent. If that is a step
 // of taking a lock, the sentence gets the tag of x, so that the outcome replaces it. Otherwise it is routine.
-func (x *waitingRequest) progressTag(request kv.Request) string {
+func (x *waitingRequest) progressTag(request kv.Request) tag {
 	if isLockStep(request) {
 		return x.tag()
 	}
-	return routine
+	return tag{kind: routine}
 }
 
-// routine is the tag of the sentences about requests that succeed.
-const routine = "routine"
-
-// maxSuccesses is the number of successful requests in a turn above which ShortensLongTurns replaces their routine
-// sentences by a count.
+// maxSuccesses is the number of successful requests in a turn above which a count replaces their routine sentences.
 const maxSuccesses = 4
 
 // findWaiting returns the element of r.waiting for the operation with index op, or nil if that has ended or is not
@@ -116,43 +114,14 @@ func (r *Recorder) describeInvocation(index int, op *record.Op) {
 	r.waiting = append(r.waiting, x)
 	r.outcome = ""
 	if !replica.IsRead(op.Request) {
-		r.describeNewWrite(&x, op)
+		s := r.add("%s sends %s to %s.", client, r.nameWrite(op.Request), member)
+		s.Beat++                // the figure shows the request in the next beat, when it arrives
+		if r.Shows(Elections) { // the lessons on replication come first, so by now the outcome is enough
+			s.tag = x.tag()
+		}
 	} else if r.TracksRequests {
 		r.add("%s asks %s.", client, member).tag = x.tag()
 	}
-}
-
-// describeNewWrite says that a client sends a write.
-func (r *Recorder) describeNewWrite(x *waitingRequest, op *record.Op) {
-	client := DisplayName(op.Name)
-	member := raft.Name(op.Member)
-	r.hasWriteNews = true
-
-	// The write is a retry if this turn has said that the client stopped waiting for the same write. describeEnd has
-	// tagged that sentence.
-	abandoned := r.abandonedTag(op)
-	isRetry := slices.ContainsFunc(r.sentences, func(s sentence) bool { return s.tag == abandoned })
-	if r.OmitsRoutineReplication && isRetry {
-		// Merge the two sentences. The result has no tag and so is never withdrawn: the reader has to know of a retry,
-		// because both attempts may take effect.
-		r.withdraw(abandoned)
-		r.add("%s stops waiting, and retries at %s.", client, member).Beat++
-		return
-	}
-
-	s := r.add("%s sends %s to %s.", client, r.nameWrite(op.Request), member)
-	s.Beat++ // the figure shows the request in the next beat, when it arrives
-
-	// With these options, the sentence is provisional. The tag lets a later one, such as "S1 says OK …", withdraw it.
-	if r.TracksRequests || r.OmitsRoutineReplication {
-		s.tag = x.tag()
-	}
-}
-
-// abandonedTag returns the tag of the sentence which says that a client has stopped waiting for the write op. It
-// consists of the client and the name of the write, so a retry of op has the same tag.
-func (r *Recorder) abandonedTag(op *record.Op) string {
-	return fmt.Sprint("abandoned ", op.Name, " ", r.nameWrite(op.Request))
 }
 
 // describeForward says that a follower forwards a waiting request to its leader, if e is the departure of m.
@@ -183,7 +152,7 @@ func (r *Recorder) describeRead(x *waitingRequest, op *record.Op) {
 		return
 	case hasAppended && r.Shows(Reads):
 		text = "can’t tell whether its last entries are committed, so it first appends an empty one"
-	case hasAppended && r.DrawsEveryEntry: // the reader knows the rule for commits, but not yet that for reads
+	case hasAppended: // the reader knows the rule for commits, but not yet that for reads
 		text = "needs a newer entry before it answers, and appends an empty one"
 	case !r.Shows(Reads):
 		return
@@ -194,7 +163,7 @@ func (r *Recorder) describeRead(x *waitingRequest, op *record.Op) {
 	case m.Role == raft.Leader && r.world.Replica(m.ID).Applied() == m.Last.Index:
 		// The read waits for nothing, for example because the leader holds a read lease, or is the only voter.
 		text = "looks at its own copy, and asks nobody"
-	case hasAskedLeader && r.ExplainsReadIndex:
+	case hasAskedLeader:
 		text = "checks with " + raft.Name(m.Leader) + " that its copy is recent enough"
 	default:
 		return
@@ -203,7 +172,7 @@ func (r *Recorder) describeRead(x *waitingRequest, op *record.Op) {
 	r.withdraw(x.tag())
 	s := r.add("%s %s.", raft.Name(m.ID), text)
 	s.IsDecision = true
-	s.tag = routine
+	s.tag.kind = routine
 }
 
 // describeEnd says how the request x has ended in e: with a response, with an error, or with an unknown outcome.
@@ -224,7 +193,7 @@ func (r *Recorder) describeEnd(e *trace.Event, x *waitingRequest, op *record.Op)
 	case r.TracksRequests:
 		r.describeUnknown(x, op)
 	case isWrite && isUp:
-		r.add("%s stops waiting for %s.", client, member).tag = r.abandonedTag(op)
+		r.add("%s stops waiting for %s.", client, member)
 	case isWrite || !isUp:
 		r.add("%s gets no response from %s.", client, member)
 	case r.state(op.Member).Role == raft.Leader:
@@ -292,10 +261,6 @@ func (r *Recorder) formatRefusal(op *record.Op) string {
 // leader knows. The leader saves an entry while it sends it, so even its own copy may be missing (thesis §10.2.1).
 func (r *Recorder) ConfirmedVoters(leader *raft.State, i raft.Index) (voters []raft.ID) {
 	ownMatch := r.rules.LeaderMatch(leader.Durable, leader.Last.Index)
-	if !r.Shows(Disks) && !r.TracksRequests {
-		ownMatch = leader.Last.Index // this page has no way to show that the leader is still saving
-	}
-
 	if ownMatch >= i && slices.Contains(leader.Members.Voters, leader.ID) {
 		voters = append(voters, leader.ID)
 	}
@@ -329,11 +294,8 @@ func (r *Recorder) describeCommit(leader *raft.State, e *trace.Event) {
 		return
 	}
 	op := r.world.Record().Op(x.op)
-	if r.NarratesOnlyDirectWrites && op.Member != leader.ID {
-		return
-	}
-
 	x.isCommitted = true
+	r.isCommitNews(leader.ID, e.Index) // keeps describeCommittedEntries from repeating it
 	// describeEffect usually sets r.key, but it sees only the first entry that is applied at an index. Under a wrong
 	// rule, a leader may commit another entry at the same index, so set the key here too.
 	if r.TracksStore && e.Err == nil && !isLockStep(op.Request) {
@@ -404,30 +366,22 @@ func (r *Recorder) formatCommit(leader *raft.State, e *trace.Event, op *record.O
 }
 
 // describeWaitingRequests says at the end of a turn why each waiting request has no response, if that is known. It
-// gives a reason only if the request was sent in this turn, if the reason has not been given before, or if
-// RepeatsWaitingWrites applies. Afterward, no request counts as new.
+// doesn't repeat a request's last reason, unless its member has just won. Afterward, no request counts as new.
 func (r *Recorder) describeWaitingRequests(end turnEnd) {
 	for i := range r.waiting {
 		x := &r.waiting[i]
 		op := r.world.Record().Op(x.op)
-		isNew := x.isNew
 		x.isNew = false
 
-		isDirectWrite := x.isAppended() && r.state(op.Member).Role == raft.Leader
-		if r.NarratesOnlyDirectWrites && !isDirectWrite {
-			continue
-		}
 		if end == byNextMove && r.isCopyOnItsWay(x) {
 			continue // the next turn reports the commit, or else why it has not come
 		}
 
 		reason := r.whyWaiting(x, &op)
-		isNewReason := r.said.isNews(x.op, reason)
-		isRepeated := r.RepeatsWaitingWrites && r.hasWriteNews && r.hasEntry(x)
-		isNews := isNew || isNewReason || isRepeated
-		if reason == "" || !isNews {
+		if reason == "" || (reason == x.reason && r.winner != op.Member) {
 			continue
 		}
+		x.reason = reason
 
 		r.withdraw(x.tag())
 		client := DisplayName(op.Name)

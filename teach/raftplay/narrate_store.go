@@ -141,8 +141,8 @@ func (r *Recorder) IsLockRead(request kv.Request) bool {
 	})
 }
 
-// describeResponse says what a client learns from a successful request, and counts the success. With ShortensLongTurns,
-// once a turn has more than maxSuccesses, their number replaces all routine sentences.
+// describeResponse says what a client learns from a successful request, and counts the success. Once a turn has more
+// than maxSuccesses, their number replaces all routine sentences.
 func (r *Recorder) describeResponse(e *trace.Event, x *waitingRequest, op *record.Op) {
 	client := DisplayName(op.Name)
 	member := raft.Name(op.Member)
@@ -153,28 +153,28 @@ func (r *Recorder) describeResponse(e *trace.Event, x *waitingRequest, op *recor
 	case kv.TxnResponse:
 		r.describeTxn(e, response)
 	case kv.DeleteRangeResponse:
-		r.add("%s has deleted %s.", client, english.Count(int(response.Deleted), "key")).tag = routine
+		r.add("%s has deleted %s.", client, english.Count(int(response.Deleted), "key")).tag.kind = routine
 	case kv.LeaseGrantResponse:
-		r.add("%s gets a lease of %d s.", client, response.TTL).tag = routine
+		r.add("%s gets a lease of %d s.", client, response.TTL).tag.kind = routine
 		r.outcome = client + "’s lease will expire unless it is renewed."
 	case kv.LeaseTimeToLiveResponse:
 		status := fmt.Sprintf("has %d s left", max(0, response.TTL))
 		if response.Granted == 0 {
 			status = "does not exist"
 		}
-		r.add("%s tells %s that the lease %s.", member, client, status).tag = routine
+		r.add("%s tells %s that the lease %s.", member, client, status).tag.kind = routine
 	case kv.CompactResponse:
 		r.add("The revisions before %d can no longer be read.", op.Request.(kv.CompactRequest).Revision)
 	default:
 		if !x.isCommitted && !r.OmitsFallbacks { // otherwise, the sentence about the commit is enough
-			r.add("%s answers %s.", member, client).tag = routine
+			r.add("%s answers %s.", member, client).tag.kind = routine
 		}
 	}
 
 	r.successes++
-	if r.ShortensLongTurns && r.successes > maxSuccesses {
-		r.withdraw(routine)
-		r.add("%d requests are answered.", r.successes).tag = routine
+	if r.successes > maxSuccesses {
+		r.withdraw(tag{kind: routine})
+		r.add("%d requests are answered.", r.successes).tag.kind = routine
 		r.outcome = ""
 	}
 }
@@ -196,16 +196,16 @@ func (r *Recorder) describeValues(op *record.Op, response kv.RangeResponse) {
 	switch {
 	case response.More && len(response.KVs) > 0:
 		text := "%s finds %d keys%s, and sends %s only %d because of the limit."
-		r.add(text, member, response.Count, when, client, len(response.KVs)).tag = routine
+		r.add(text, member, response.Count, when, client, len(response.KVs)).tag.kind = routine
 	case !isSingleValue:
-		r.add("%s finds %s for %s%s.", member, english.Count(int(response.Count), "key"), client, when).tag = routine
+		r.add("%s finds %s for %s%s.", member, english.Count(int(response.Count), "key"), client, when).tag.kind = routine
 	case read == healthCheck && len(response.KVs) == 0:
 		r.addAbout(op.Member, "serves a read, and so counts as healthy", "serve a read, and so count as healthy")
 	case len(response.KVs) == 0:
-		r.add("%s tells %s that there is no %s%s.", member, client, Quote(read.Key), when).tag = routine
+		r.add("%s tells %s that there is no %s%s.", member, client, Quote(read.Key), when).tag.kind = routine
 	default:
 		value := r.nameWrite(kv.PutRequest{Key: read.Key, Value: response.KVs[0].Value})
-		r.add("%s tells %s %s%s.", member, client, value, when).tag = routine
+		r.add("%s tells %s %s%s.", member, client, value, when).tag.kind = routine
 		r.outcome = fmt.Sprintf("%s has read %s.", client, value)
 	}
 
@@ -236,9 +236,9 @@ func (r *Recorder) describeTxn(e *trace.Event, response kv.TxnResponse) {
 		r.describeFailedCompare(e, txn)
 	case len(txn.Success) > 1:
 		text := "The compare holds, so the transaction succeeds, with all its %d parts at once."
-		r.add(text, len(txn.Success)).tag = routine
+		r.add(text, len(txn.Success)).tag.kind = routine
 	default:
-		r.add("The compare holds, so the transaction succeeds.").tag = routine
+		r.add("The compare holds, so the transaction succeeds.").tag.kind = routine
 	}
 }
 
@@ -321,7 +321,7 @@ func (r *Recorder) describeEffect(e *trace.Event) {
 		client = DisplayName(op.Name)
 	}
 	hasGivenUp := op.Ended && op.Outcome == linearize.Unknown
-	if client != "" && hasGivenUp {
+	if client != "" && hasGivenUp && r.isCommitNews(e.Member, e.Index) {
 		r.add("%s commits %s after all, although %s has stopped waiting.",
 			raft.Name(e.Member), r.nameWrite(e.Request), client)
 	}
@@ -377,7 +377,7 @@ func (r *Recorder) describeRevision(e *trace.Event) {
 	}
 
 	if hasChangedKey {
-		r.add("That makes revision %d.", revision).tag = routine
+		r.add("That makes revision %d.", revision).tag.kind = routine
 	} else {
 		r.add("That changes no key, so the revision stays %d.", revision)
 	}
@@ -552,6 +552,6 @@ func (r *Recorder) describeWatch(e *trace.Event) {
 		if len(response.Events) > 1 {
 			change = fmt.Sprint(len(response.Events), " changes up to ", change)
 		}
-		r.add("%s’s watch gets %s, at revision %d.", client, change, last.KV.ModRevision).tag = routine
+		r.add("%s’s watch gets %s, at revision %d.", client, change, last.KV.ModRevision).tag.kind = routine
 	}
 }

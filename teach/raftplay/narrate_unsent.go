@@ -11,22 +11,22 @@ import (
 // explain such a message only in the step that decides on it, but the message leaves one fsync later, or never if the
 // member crashes first. A live page can stop in between, so there the sentence waits for its message.
 
-// announcement is a sentence which says that a member sends a message.
+// announcement is a sentence which says that its subject sends a message.
 type announcement struct {
-	sender raft.ID
-	// matches reports whether m, which the sender sends to a receiver, is that message.
-	matches          func(receiver raft.ID, m raft.Message) bool
-	singular, plural string
-	// candidacy is timedOut or asked if the message is a request for votes or pre-votes, and "" if it is a reply.
-	candidacy string
+	sentence
+	// matches reports whether m, which the subject sends to a receiver, is that message.
+	matches func(receiver raft.ID, m raft.Message) bool
 }
 
-// isCandidacy reports whether a announces a request for votes or pre-votes, rather than a reply.
-func (a *announcement) isCandidacy() bool { return a.candidacy != "" }
+// newDecision returns a sentence about a decision of member id, which the figure shows in the next beat, when the reply
+// arrives.
+func newDecision(id raft.ID, singular, plural string) sentence {
+	return sentence{Note: Note{Text: singular, Beat: 1, IsDecision: true}, subject: id, plural: plural}
+}
 
 // isSentIn reports whether e is the departure of the announced message.
 func (a *announcement) isSentIn(e *trace.Event) bool {
-	return e.Kind == trace.MessageSent && e.Member == a.sender && a.matches(e.Peer, e.Message)
+	return e.Kind == trace.MessageSent && e.Member == a.subject && a.matches(e.Peer, e.Message)
 }
 
 // announce adds the sentence of a. On a live page, if this step has not sent the message, it keeps a in r.unsent until
@@ -56,14 +56,17 @@ func (r *Recorder) releaseUnsent(isDue func(*announcement) bool) {
 
 // discardUnsent forgets the announcements of a member that has crashed, since it will never send those messages.
 func (r *Recorder) discardUnsent(id raft.ID) {
-	r.unsent = slices.DeleteFunc(r.unsent, func(a announcement) bool { return a.sender == id })
+	r.unsent = slices.DeleteFunc(r.unsent, func(a announcement) bool { return a.subject == id })
 }
 
-// addAnnouncement adds the sentence of a to this turn.
+// addAnnouncement adds the sentence of a to this turn. A summary omits a pre-vote or a refusal that leaves too late to
+// change anything.
 func (r *Recorder) addAnnouncement(a *announcement) {
-	if a.isCandidacy() {
-		r.addCandidacy(a)
-	} else {
-		r.addReply(a.sender, a.singular, a.plural)
+	if a.tag.kind == candidacy {
+		r.candidates = with(r.candidates, a.subject)
+	}
+	canBeLate := a.attempt.isPreVote || a.tag.kind == refusal || a.tag.kind == logRefusal
+	if !r.SummarizesElections || !canBeLate || !r.isOver(a.attempt) {
+		r.record(a.sentence)
 	}
 }

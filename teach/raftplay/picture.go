@@ -29,7 +29,7 @@ const (
 	// LastEntry is the end of a candidate's log, and PreviousEntry the consistency check of AppendEntries.
 	LastEntry     Topic = "last-entry"
 	PreviousEntry Topic = "previous-entry"
-	// NoOps are the empty entries at the end of a log. One that has others after it is always drawn.
+	// NoOps are the empty entries with which leaders begin their terms. The topic adds a sentence about each.
 	NoOps Topic = "no-ops"
 	// Reads are the messages with which a leader confirms a read.
 	Reads Topic = "reads"

@@ -171,6 +171,7 @@ func (r *Recorder) drawStep() {
 // mere heartbeat.
 func (r *Recorder) StepAlone() Turn {
 	r.showsHeartbeats = true
+	clear(r.saidOfElection)
 	r.Step()
 	r.showsHeartbeats = false
 
@@ -253,28 +254,11 @@ func (r *Recorder) endBeats() {
 // memberViews is the state of all members at one moment.
 type memberViews map[raft.ID]raftsim.MemberView
 
-// members returns the present state of all members, each as [Recorder.member] returns it.
+// members returns the present state of all members.
 func (r *Recorder) members() memberViews {
 	views := memberViews{}
 	for _, id := range r.world.MemberIDs() {
-		views[id] = r.member(id)
+		views[id] = r.world.Member(id)
 	}
 	return views
-}
-
-// member returns the state of a member, without the entries at the end of its log that are not drawn.
-func (r *Recorder) member(id raft.ID) raftsim.MemberView {
-	v := r.world.Member(id)
-	e, ok := r.world.Inspector().Entry(id, v.Last.Index)
-	for ok && r.isHidden(e) {
-		e, ok = r.world.Inspector().Entry(id, e.Index-1)
-		v.Last = e.Position()
-	}
-	v.Commit = min(v.Commit, v.Last.Index)
-	return v
-}
-
-// isHidden reports whether e is omitted at the end of a log.
-func (r *Recorder) isHidden(e raft.Entry) bool {
-	return e.Kind == raft.NoOp && !r.Shows(NoOps) && !r.DrawsEveryEntry
 }

@@ -35,7 +35,7 @@ test("the menu plays a question, and its address leads back to it", async ({ pag
   await expect(page).toHaveURL(/lab\.html#q=returning$/);
   await expect(p.story()).toContainText("gives up its crown");
   await p.move("Use etcd’s settings");
-  await expect(p.story()).toContainText("follows S1 again");
+  await expect(p.story()).toContainText("follows S1 in term 1");
 
   await page.goto("lab.html#q=compacted");
   await expect(p.button("Enlarge the cluster")).toBeVisible();

@@ -146,7 +146,54 @@ func TestRepeatedElectionsStayInTheStory(t *testing.T) {
 		l.do(protocol.CmdExample, "3")
 		l.make("off Random timers", "crash S1", "wait 1s")
 		term := l.run.World().Member(2).Term
-		l.checkSays("Wait 1 s", fmt.Sprintf("S2 and S3 have not won yet, up to term %d.", term), "split the votes again")
+		l.checkSays("Wait 1 s", fmt.Sprintf("S2 and S3 have not won yet, and the term has reached %d.", term), "split the votes again")
+	})
+}
+
+func TestEndlessElectionsHaveAReason(t *testing.T) {
+	withLab(t, func(l *lab) {
+		for moves, reason := range map[string]string{
+			"disk S2 slow 500; disk S3 slow 500; crash S1": "Because saving a vote takes 500ms, winning takes about 1.01s",
+			"link latency 400ms; crash S1":                 "Because a round trip takes 800ms",
+			"link drop 90%; crash S1; wait 3s":             "The network loses",
+			"off Random timers; crash S1":                  "they time out together",
+			"crash S1 S2":                                  "S3 is not heard by anybody",
+		} {
+			l.do(protocol.CmdExample, "3")
+			l.make(strings.Split(moves, "; ")...)
+			l.checkSays(reason)
+		}
+
+		l.do(protocol.CmdExample, "5")
+		l.make("crash S1 S2 S3")
+		l.checkSays("S4 and S5 can reach only 2 of 5 voters")
+
+		// An election that succeeds needs no excuse, even with slow disks.
+		l.do(protocol.CmdExample, "3")
+		l.make("disk S2 slow 20", "disk S3 slow 20", "crash S1")
+		l.checkSays("wins term")
+		l.checkOmits("Because")
+	})
+}
+
+// With etcd's settings, S1 stalls on its disk. Once it wakes up, it handles requests that are long over.
+func TestStoryOmitsWhatChangesNothing(t *testing.T) {
+	withLab(t, func(l *lab) {
+		l.do(protocol.CmdExample, "3")
+		l.make("on etcd", "disk S1 slow 500", "Ann type put lunch pizza")
+		l.checkSays("sends no heartbeats", "wins term 2", "commits", "S1 learns of term 2")
+		l.checkOmits("says no")
+		l.checkOmits("PreVote")
+		if notes := l.Story[len(l.Story)-1].Notes; len(notes) > 5 {
+			l.Errorf("the story has %d sentences:\n%s", len(notes), l.transcript())
+		}
+	})
+}
+
+func TestInheritedWriteIsCommitted(t *testing.T) {
+	withLab(t, func(l *lab) {
+		l.openAt(2900, "at 1s client Ann@S1 put lunch pizza", "at 1.015s partition S1 > S2 S3", "at 1.03s crash S1")
+		l.checkSays("S1 says OK", "wins term 2", "commits an entry of its own term, and pizza with it")
 	})
 }
 

@@ -19,7 +19,7 @@ import (
 // the question's file check the run itself.
 var evidence = map[string][]string{
 	"failover":     {"OK", "hears no leader, and wins term 2", "| pizza"},
-	"split-vote":   {"ask for votes in term 2", "voted in term 2 already", "wins term 3"},
+	"split-vote":   {"ask for votes in term 2", "voted for S2 in term 2", "wins term 3"},
 	"refused-vote": {"S3 asks for votes", "say no to S3: their logs are longer", "wins term"},
 	"split-brain":  {"keeps its crown", "wins term 2", "Only 2 of 5", "S3 says OK", "gives up its crown"},
 	"returning":    {"each new attempt raises the term", "gives up its crown"},
@@ -145,7 +145,7 @@ func TestAnswerGoesWithItsMoves(t *testing.T) {
 		l.ask("returning")
 		l.play(1000)
 		l.make("on etcd")
-		l.checkSays("follows S1 again", "Answer:")
+		l.checkSays("follows S1 in term 1", "Answer:")
 		l.checkOmits("gives up its crown")
 	})
 }

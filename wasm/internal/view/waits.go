@@ -29,7 +29,7 @@ func markWaits(r *visit.Run, members []raftplay.Member) {
 		}
 		switch v.Role {
 		case raft.Candidate:
-			m.Tally = tallyVotes(w, &v, syncsLog)
+			m.Tally = tallyVotes(r, &v, syncsLog)
 			m.Votes = 0 // the tally replaces it
 		case raft.Leader:
 			m.Tally = tallyCopies(r, &v)
@@ -40,14 +40,14 @@ func markWaits(r *visit.Run, members []raftplay.Member) {
 
 // tallyVotes counts the votes for a candidate. Its own vote does not count while isSaving is set, which means that the
 // fsync of that vote is in progress.
-func tallyVotes(w *raftsim.World, candidate *raftsim.MemberView, isSaving bool) *raftplay.Tally {
+func tallyVotes(r *visit.Run, candidate *raftsim.MemberView, isSaving bool) *raftplay.Tally {
 	hasVoted := func(id raft.ID) bool {
 		if id == candidate.ID && isSaving {
 			return false
 		}
 		return slices.Contains(candidate.Granted, id)
 	}
-	t := newTally(w, candidate, hasVoted)
+	t := newTally(r, candidate, hasVoted)
 	t.Text = fmt.Sprintf("%d of %d votes", t.Count, t.Voters)
 	return t
 }
@@ -73,34 +73,27 @@ func countedEntry(w *raftsim.World, leader *raftsim.MemberView) (raft.Entry, boo
 
 // tallyCopies counts the saved copies of an entry that a leader knows of. It returns nil if no entry needs a quorum.
 func tallyCopies(r *visit.Run, leader *raftsim.MemberView) *raftplay.Tally {
-	w := r.World()
-	entry, ok := countedEntry(w, leader)
+	entry, ok := countedEntry(r.World(), leader)
 	if !ok {
 		return nil
 	}
 
 	confirmed := r.Recorder().ConfirmedVoters(&leader.State, entry.Index)
 	hasSaved := func(id raft.ID) bool { return slices.Contains(confirmed, id) }
-	t := newTally(w, leader, hasSaved)
+	t := newTally(r, leader, hasSaved)
 	t.Text = fmt.Sprintf("%d of %d copies of #%d confirmed", t.Count, t.Voters, entry.Index)
 	return t
 }
 
 // newTally counts the voters that agree with a member. The result has no text yet.
-func newTally(w *raftsim.World, member *raftsim.MemberView, agrees func(raft.ID) bool) *raftplay.Tally {
+func newTally(r *visit.Run, member *raftsim.MemberView, agrees func(raft.ID) bool) *raftplay.Tally {
 	t := raftplay.Tally{Voters: len(member.Members.Voters)}
 	for _, id := range member.Members.Voters {
 		if agrees(id) {
 			t.Count++
 		}
 	}
-
-	// The quorum need not be a majority, because the visitor may have switched that rule off. So find the smallest
-	// number that the current rule accepts.
-	t.Quorum = 1
-	for t.Quorum < t.Voters && !w.Config().Rules.Raft.IsQuorum(t.Quorum, t.Voters) {
-		t.Quorum++
-	}
+	t.Quorum = r.Recorder().Quorum(t.Voters)
 	return &t
 }
 

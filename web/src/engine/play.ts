@@ -29,7 +29,7 @@ export type Topic =
   /** LastEntry is the end of a candidate's log, and PreviousEntry the consistency check of AppendEntries. */
   | "last-entry"
   | "previous-entry"
-  /** NoOps are the empty entries at the end of a log. One that has others after it is always drawn. */
+  /** NoOps are the empty entries with which leaders begin their terms. The topic adds a sentence about each. */
   | "no-ops"
   /** Reads are the messages with which a leader confirms a read. */
   | "reads"

@@ -1,0 +1,187 @@
+package raftplay
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/trace"
+	"github.com/castaway-kv/castaway/raftsim/unit"
+)
+
+// trackBallots notes whether the request or the vote in e has arrived or was lost.
+func (r *Recorder) trackBallots(e *trace.Event) {
+	isRequest := isVoteRequest(e.Peer, e.Message)
+	switch {
+	case e.Kind == trace.MessageDelivered && isRequest:
+		r.heard = with(r.heard, e.Member)
+	case e.Kind == trace.MessageDropped && (isRequest || isVoteReply(e.Message)) && r.reaches(e.Member, e.Peer):
+		r.hasLostBallots = true
+	}
+}
+
+// describeLostElections says why the candidates of this turn have not won, if they are still trying. It skips a first
+// attempt whose votes are on their way.
+func (r *Recorder) describeLostElections() {
+	var stuck, hopeful []raft.ID
+	var stuckTerm, hopelessTerm raft.Term
+	for _, id := range r.candidates {
+		m := r.state(id)
+		reached := len(r.reachableVoters(id))
+		voters := len(m.Members.Voters)
+		isHopeless := !r.rules.IsQuorum(reached, voters)
+		if m.Role == raft.Candidate && isHopeless {
+			hopelessTerm = max(hopelessTerm, m.Term)
+		} else if !isHopeless && (m.Role == raft.Candidate || m.Role == raft.PreCandidate) {
+			hopeful = append(hopeful, id)
+		}
+
+		switch {
+		case m.Role != raft.Candidate && m.Role != raft.PreCandidate: // it has won, or follows again
+		case !isHopeless && slices.Contains(r.repeaters, id):
+			stuck = append(stuck, id)
+			stuckTerm = max(stuckTerm, m.Term)
+		case !slices.Contains(r.heard, id) && (reached == 1 || !r.isVoteOnItsWay(&m)):
+			r.addAbout(id, "is not heard by anybody", "are not heard by anybody")
+		case isHopeless:
+			count := fmt.Sprintf("can reach only %d of %d voters, which is too few", reached, voters)
+			r.addAbout(id, count, count).IsDecision = true
+		case m.Role == raft.Candidate && !r.isVoteOnItsWay(&m):
+			count := fmt.Sprintf(" %d of %d votes, which is too few", len(m.Granted), voters)
+			r.addAbout(id, "has"+count, "each have"+count).IsDecision = true
+		}
+	}
+
+	rest := " not won yet, despite trying again"
+	if r.Shows(Terms) {
+		rest = fmt.Sprintf(" not won yet, and the term has reached %d", stuckTerm)
+	}
+	for _, id := range stuck {
+		r.addAbout(id, "has"+rest, "have"+rest)
+	}
+	if reason := r.whyNobodyWins(hopeful); reason != "" && !r.DoubtsRules {
+		r.Say(reason)
+	}
+	if hopelessTerm > 0 && r.ExplainsSettings && !r.world.Config().Options.PreVote {
+		r.add("Without PreVote, each new attempt raises the term, which is now %d.", hopelessTerm)
+	}
+}
+
+// whyNobodyWins returns a sentence about the obstacle to candidates that each reach a quorum. It returns "" if a leader
+// is at work, or if the voters' refusals are all that is known.
+func (r *Recorder) whyNobodyWins(candidates []raft.ID) string {
+	if len(candidates) == 0 || r.world.Inspector().HasWorkingLeader() {
+		return ""
+	}
+	var times []voteTime
+	for _, id := range candidates {
+		times = append(times, r.timeToWin(id))
+	}
+
+	isSplit := r.hasSplitVotes && len(candidates) > 1
+	deadline := func(id raft.ID) time.Duration { return r.world.Member(id).TimerUntil }
+	timeout := r.world.Config().Timing.Election
+	switch best := slices.MinFunc(times, compareVoteTimes); {
+	case best.total() > timeout.Min:
+		cause := fmt.Sprint("saving a vote takes ", best.longestSync)
+		if best.network > best.disks {
+			cause = fmt.Sprint("a round trip takes ", best.network)
+		}
+		return fmt.Sprintf("Because %s, winning takes about %v, but the election timeout is %s.",
+			cause, best.total(), formatRange(timeout))
+	case isSplit && timeout.Min == timeout.Max && deadline(candidates[0]) == deadline(candidates[1]):
+		return "Without random timers, they time out together in each term, and split the votes again."
+	case r.hasLostBallots:
+		return "The network loses some of the requests or the votes."
+	case isSplit:
+		return "Several candidates have asked at about the same time, which splits the votes."
+	}
+	return ""
+}
+
+// voteTime is how long a vote usually takes: the candidate saves its own, sends the request, and waits for the voter to
+// save the vote and reply.
+type voteTime struct{ disks, network, longestSync unit.Time }
+
+func (t voteTime) total() unit.Time { return t.disks + t.network }
+
+func compareVoteTimes(a, b voteTime) int { return cmp.Compare(a.total(), b.total()) }
+
+// timeToWin returns the time for the vote that would complete the quorum of a candidate, which must reach one.
+func (r *Recorder) timeToWin(candidate raft.ID) voteTime {
+	own := r.syncTime(candidate)
+	times := []voteTime{{disks: own, longestSync: own}}
+	for _, id := range r.reachableVoters(candidate) {
+		if sync := r.syncTime(id); id != candidate {
+			roundTrip := r.linkLatency(candidate, id) + r.linkLatency(id, candidate)
+			times = append(times, voteTime{own + sync, roundTrip, max(own, sync)})
+		}
+	}
+	slices.SortStableFunc(times, compareVoteTimes)
+	return times[min(len(times), r.Quorum(len(r.state(candidate).Members.Voters)))-1]
+}
+
+// syncTime returns the middle of the range of a member's fsync times.
+func (r *Recorder) syncTime(id raft.ID) unit.Time {
+	sync := r.world.Config().Disk.Sync
+	return (sync.Min + sync.Max) / 2 * unit.Time(r.world.Member(id).Disk.Slow)
+}
+
+// linkLatency returns the middle of the range of a link's latencies.
+func (r *Recorder) linkLatency(from, to raft.ID) unit.Time {
+	latency := r.world.Config().Network.Latency
+	for _, v := range r.world.Inspector().Links() {
+		if v.From == from && v.To == to && v.Link != nil {
+			latency = v.Link.Latency
+		}
+	}
+	return (latency.Min + latency.Max) / 2
+}
+
+func formatRange(t unit.Range) string {
+	if t.Min == t.Max {
+		return t.Min.String()
+	}
+	return fmt.Sprint(t.Min, " to ", t.Max)
+}
+
+// Quorum returns how many of the voters the cluster's rule requires, which a wrong rule can make less than a majority.
+func (r *Recorder) Quorum(voters int) int {
+	quorum := 1
+	for quorum < voters && !r.rules.IsQuorum(quorum, voters) {
+		quorum++
+	}
+	return quorum
+}
+
+// isVoteOnItsWay reports whether a request of a candidate, or a reply to it, is in flight or waits for a disk.
+func (r *Recorder) isVoteOnItsWay(candidate *raft.State) bool {
+	isSaving := func(id raft.ID) bool { return r.world.Member(id).UnsyncedBytes > 0 }
+	if slices.ContainsFunc(r.reachableVoters(candidate.ID), isSaving) {
+		return true
+	}
+
+	return slices.ContainsFunc(r.world.Inspector().InFlight(), func(v raftsim.MessageView) bool {
+		isRequest := v.From == candidate.ID && isVoteRequest(v.To, v.Message)
+		isReply := v.To == candidate.ID && isVoteReply(v.Message)
+		return !v.Lost && (isRequest || isReply)
+	})
+}
+
+// reachableVoters returns the running voters that can exchange messages with member id, including itself.
+func (r *Recorder) reachableVoters(id raft.ID) []raft.ID {
+	return slices.DeleteFunc(slices.Clone(r.state(id).Members.Voters), func(peer raft.ID) bool {
+		return !r.reaches(id, peer)
+	})
+}
+
+// reaches reports whether peer is running and not paused, and messages can pass between it and member id in both
+// directions.
+func (r *Recorder) reaches(id, peer raft.ID) bool {
+	links := r.world.Inspector()
+	runs := r.world.Replica(peer) != nil && !r.world.Member(peer).Paused
+	return runs && !links.IsBlocked(id, peer) && !links.IsBlocked(peer, id)
+}
