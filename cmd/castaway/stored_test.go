@@ -182,8 +182,9 @@ func TestStoredLogTables(t *testing.T) {
 	forEachSample(t, "log-tables.csv", func(t *testing.T, sample string) {
 		for _, row := range parseTable(t, readFile(t, sample)) {
 			var level logtable.Level
-			var seed uint64
-			_, err := fmt.Sscan(row["level"]+" "+row["seed"], &level, &seed)
+			_, err := fmt.Sscan(row["level"], &level)
+			check(t, err)
+			seed, err := logtable.ParseSeed(row["seed"])
 			check(t, err)
 			got, err := logtable.Practice(level, seed)
 			check(t, err)
@@ -191,7 +192,7 @@ func TestStoredLogTables(t *testing.T) {
 			want, err := logtable.Parse(row["table"])
 			check(t, err)
 			if got.String() != want.String() {
-				t.Errorf("level %d, seed %d: the table is %v, want %v", level, seed, got.Table, want)
+				t.Errorf("level %d, seed %v: the table is %v, want %v", level, seed, got.Table, want)
 			}
 		}
 	})

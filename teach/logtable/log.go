@@ -36,6 +36,8 @@ func (l Log) lastTerm() int {
 	return int(l[len(l)-1])
 }
 
+func (l Log) length() int { return len(l) }
+
 // has reports whether l contains the last entry of prefix, and therefore all of it.
 func (l Log) has(prefix Log) bool { return strings.HasPrefix(string(l), string(prefix)) }
 

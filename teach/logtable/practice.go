@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"strconv"
+	"strings"
 )
 
 // Level is the difficulty of a practice position, from 1 to HardestLevel. Each lesson from 6 to 8 prepares for two
@@ -21,157 +23,54 @@ type Questions struct {
 	Safe     bool `json:"safe"`
 }
 
-// levelRules says what the positions of a level look like.
-type levelRules struct {
-	asks                    Questions
-	members, terms, entries int
-	// reasons are those for which a position may be impossible. A learner of this level knows their rules.
-	reasons []ReasonKind
-	// isWorthAsking selects among the possible positions.
-	isWorthAsking func(*Solution) bool
+// Seed selects a position within a level.
+type Seed struct {
+	Number uint64
+	// IsBalanced selects the generator whose answers are hard to guess. It's set in all new links.
+	IsBalanced bool
 }
 
-var levels = map[Level]levelRules{
-	1: {asks: Questions{Winners: true}, members: 3, terms: 3, entries: 4, isWorthAsking: hasLoser},
-	2: {asks: Questions{Winners: true}, members: 5, terms: 4, entries: 6, isWorthAsking: longestLogLoses},
-	3: {
-		asks: Questions{Possible: true}, members: 3, terms: 4, entries: 5,
-		reasons: []ReasonKind{FallingTerm, TwoBeginnings}, isWorthAsking: hasConflict,
-	},
-	4: {
-		asks: Questions{Possible: true, Winners: true}, members: 5, terms: 4, entries: 6,
-		reasons: []ReasonKind{TwoBeginnings}, isWorthAsking: hasConflict,
-	},
-	5: {
-		asks: Questions{Possible: true, Winners: true, Safe: true}, members: 5, terms: 5, entries: 6,
-		reasons: []ReasonKind{TooFewVotes}, isWorthAsking: hasDoomedEntry,
-	},
-	6: {asks: Questions{Winners: true, Safe: true}, members: 5, terms: 5, entries: 7, isWorthAsking: isLikeFigure8},
+// BalancedPrefix precedes the number of a balanced seed. It's part of the seed, rather than a separate URL parameter, so
+// that a release without that generator rejects the link instead of showing or grading another table.
+const BalancedPrefix = "b"
+
+// ParseSeed reads a seed such as "936764" or "b936764".
+func ParseSeed(text string) (Seed, error) {
+	digits, isBalanced := strings.CutPrefix(text, BalancedPrefix)
+	number, err := strconv.ParseUint(digits, 10, 64)
+	if err != nil {
+		return Seed{}, fmt.Errorf("expected a seed such as %s7, found %.20q", BalancedPrefix, text)
+	}
+	return Seed{number, isBalanced}, nil
 }
 
-// Position is a table to practise on.
+// String returns s as [ParseSeed] reads it.
+func (s Seed) String() string {
+	if s.IsBalanced {
+		return fmt.Sprint(BalancedPrefix, s.Number)
+	}
+	return fmt.Sprint(s.Number)
+}
+
+// Position is a table to practice on.
 type Position struct {
 	*Solution
 	Asks Questions
 }
 
-// Practice returns the position for a level and a seed. It first chooses whether the logs are to be possible, or else
-// for which reason they are not. It then generates random tables until one fits. Homework is graded by generating it
-// again, so the result must never change.
-func Practice(level Level, seed uint64) (Position, error) {
+// Practice returns the position for a level and a seed. Links contain only those two, and homework is graded by
+// generating the position again, so the result must never change.
+func Practice(level Level, seed Seed) (Position, error) {
 	rules, ok := levels[level]
 	if !ok {
 		return Position{}, fmt.Errorf("there is no level %d: the levels are 1 to %d", level, HardestLevel)
 	}
 
-	// The answer to the first question is chosen first, so that it does not depend on which tables are common.
-	rng := rand.New(rand.NewPCG(seed, uint64(level)))
-	const possible ReasonKind = ""
-	reason := possible
-	if len(rules.reasons) > 0 && rng.IntN(5) < 2 { // two positions in five are impossible
-		reason = rules.reasons[rng.IntN(len(rules.reasons))]
+	rng := rand.New(rand.NewPCG(seed.Number, uint64(level)))
+	if seed.IsBalanced {
+		return Position{rules.generateBalanced(rng), rules.asks}, nil
 	}
-
-	for {
-		// Too few votes come from a run with an invalid election, and the other reasons from changing a valid table.
-		needsVotes := reason != TooFewVotes
-		logs := randomLogs(rng, rules.members, rules.terms, rules.entries, needsVotes)
-		if slices.Contains(logs, "") {
-			continue
-		}
-		if reason == FallingTerm || reason == TwoBeginnings {
-			changeOneEntry(rng, logs, rules.terms)
-		}
-
-		s := Solve(Table{Logs: logs, Leader: Nobody})
-		isPossibleAsWanted := reason == possible && s.Reason == nil && rules.isWorthAsking(s)
-		isImpossibleAsWanted := s.Reason != nil && s.Reason.Kind == reason
-		if isPossibleAsWanted || isImpossibleAsWanted {
-			return Position{s, rules.asks}, nil
-		}
-	}
-}
-
-// randomLogs returns the logs after a random run. In each term, a random leader appends up to three entries, and copies
-// a part of its log to some followers. Unless needsVotes is set, a leader may lack a majority, so that the logs may be
-// impossible.
-func randomLogs(rng *rand.Rand, members, terms, maxEntries int, needsVotes bool) []Log {
-	logs := make([]Log, members)
-	leadersPerCopy := 2 + rng.IntN(4) // on average, a follower gets entries from one in that many leaders
-	// Without needsVotes, one candidate in four becomes the leader whatever its log is.
-	mustHaveVotes := func() bool { return needsVotes || rng.IntN(4) > 0 }
-	for term := 1; term <= terms; term++ {
-		leader := rng.IntN(members)
-		for mustHaveVotes() && !canWin(logs, logs[leader]) {
-			leader = rng.IntN(members)
-		}
-
-		for range min(rng.IntN(4), maxEntries-len(logs[leader])) {
-			logs[leader] = logs[leader].With(term)
-		}
-
-		// The first leader reaches every follower. A follower that is reached gets at least one entry that it lacks.
-		own := logs[leader]
-		for m := range logs {
-			shared := len(commonPrefix(logs[m], own))
-			missing := len(own) - shared
-			if missing > 0 && (term == 1 || rng.IntN(leadersPerCopy) == 0) {
-				logs[m] = own[:shared+1+rng.IntN(missing)]
-			}
-		}
-	}
-	return logs
-}
-
-// changeOneEntry gives a random entry a random term from 1 to terms, which may be the one that it has. No log may be
-// empty.
-func changeOneEntry(rng *rand.Rand, logs []Log, terms int) {
-	m := rng.IntN(len(logs))
-	i := rng.IntN(len(logs[m]))
-	logs[m] = logs[m][:i].With(1+rng.IntN(terms)) + logs[m][i+1:]
-}
-
-// hasLoser selects logs in which some member can't win, and which have an entry of a later term than 1.
-func hasLoser(s *Solution) bool { return len(s.Winners) < len(s.Logs) && lastTermOf(s.Logs) > 1 }
-
-// longestLogLoses selects logs in which the longest one can't win. That is a trap for those who compare the lengths
-// before the terms.
-func longestLogLoses(s *Solution) bool {
-	longest := slices.MaxFunc(s.Logs, func(a, b Log) int { return len(a) - len(b) })
-	return !canWin(s.Logs, longest)
-}
-
-// hasConflict selects logs that look wrong, because two of them have different entries at one index.
-func hasConflict(s *Solution) bool {
-	for _, a := range s.Logs {
-		if slices.ContainsFunc(s.Logs, func(b Log) bool { return !a.has(b) && !b.has(a) }) {
-			return true
-		}
-	}
-	return false
-}
-
-// needsOneElection reports whether only the winners of the next election can ever lead with their present logs. The
-// safe entries are then simply those that all winners have, which is as much as the lessons teach.
-func needsOneElection(s *Solution) bool { return len(s.Futures) == len(s.Winners) }
-
-// hasDoomedEntry selects logs of which one ends in an entry that can never be committed, and for which needsOneElection
-// holds.
-func hasDoomedEntry(s *Solution) bool {
-	for m, l := range s.Logs {
-		if s.FateOf(Cell{m, len(l) - 1}) == Doomed {
-			return needsOneElection(s)
-		}
-	}
-	return false
-}
-
-// isLikeFigure8 selects logs in which the entry after the safe ones is on a majority, and yet can still be lost. Some
-// entry must be safe, and hasLoser and needsOneElection must hold too.
-func isLikeFigure8(s *Solution) bool {
-	c, exists := s.commonestEntryAfterSafe()
-	isOnMajority := exists && len(s.CopiesOf(c)) >= majorityOf(len(s.Logs))
-	return s.Safe != "" && isOnMajority && hasLoser(s) && needsOneElection(s)
+	return Position{rules.generateUnbalanced(rng, unbalancedFilters[level]), rules.asks}, nil
 }
 
 // commonestEntryAfterSafe looks at the one column that directly follows the safe entries, in the logs that have all of

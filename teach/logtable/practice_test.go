@@ -7,7 +7,7 @@ import (
 	"github.com/castaway-kv/castaway/internal/depth"
 )
 
-func mustPractice(t *testing.T, level Level, seed uint64) Position {
+func mustPractice(t *testing.T, level Level, seed Seed) Position {
 	t.Helper()
 	p, err := Practice(level, seed)
 	if err != nil {
@@ -23,7 +23,7 @@ func TestCheck(t *testing.T) {
 		tables := map[string]bool{}
 		impossible := 0
 		for seed := range seeds {
-			p := mustPractice(t, level, seed)
+			p := mustPractice(t, level, Seed{Number: seed, IsBalanced: seed%4 > 0})
 			tables[p.String()] = true
 			right := Attempt{IsPossible: p.Reason == nil, Winners: p.Winners, Safe: len(p.Safe)}
 			if f := p.Check(right); f.Wrong != (Questions{}) {
@@ -73,7 +73,7 @@ func wrongAttempts(p Position, right Attempt) (attempts []Attempt) {
 }
 
 func TestUnknownLevel(t *testing.T) {
-	if _, err := Practice(HardestLevel+1, 1); err == nil {
+	if _, err := Practice(HardestLevel+1, Seed{}); err == nil {
 		t.Error("there is no error")
 	}
 }

@@ -45,7 +45,7 @@ var outputs = []output{
 	{"wasm/internal/manyruns", "many-runs", []string{"Command", "Response"}},
 	{"teach/logtable", "logtable", []string{
 		"Cell", "Reason", "Statement", "Fate", "Questions", "Attempt", "Feedback",
-		"MinMembers", "MaxMembers", "MaxTerm", "MaxEntries", "Nobody", "HardestLevel",
+		"MinMembers", "MaxMembers", "MaxTerm", "MaxEntries", "Nobody", "HardestLevel", "BalancedPrefix",
 		"PossibleQuestion", "WinnersQuestion", "SafeQuestion", "Assumptions",
 		"SafeMeaning", "OpenMeaning", "DoomedMeaning",
 	}},

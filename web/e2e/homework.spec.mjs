@@ -88,6 +88,7 @@ test("a damaged link shows an error instead of another task", async ({ page }) =
   const error = page.getByRole("heading", { name: "This link is damaged" });
   const damagedLinks = {
     "logs.html#logs/homework=936764": ["$&.", "$&%26", "$&&winners=2.3&safe=1.", "logs.html#logs/homew"],
+    "logs.html#logs/homework=b936764": ["$&.", "logs.html#logs/homework=b"],
     "lessons.html#rules&only=up-to-date,quorum": [
       "$&.",
       "lessons.html#rules&only=up-to-date,quorom",

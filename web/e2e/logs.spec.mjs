@@ -112,7 +112,7 @@ test("the figure is saved with or without its answers", async ({ page }) => {
 
 test("on a phone, a wrong answer gets its counterexample", async ({ page }) => {
   await page.setViewportSize(phone);
-  await page.goto("logs.html#practice=6&seed=1");
+  await page.goto("logs.html#practice=6&seed=b1");
   const { winners, safe } = await solveShownTable(page);
   for (const name of [...winners, String(safe + 1), "Check"]) await button(page, name).click();
   await expect(explanation(page)).toContainText(/can still be lost\. \d of 5 store it/);
@@ -124,7 +124,7 @@ test("on a phone, a wrong answer gets its counterexample", async ({ page }) => {
   for (const name of ["Back to the table", String(safe), "Check"]) await button(page, name).click();
   await expect(explanation(page)).toContainText("That is right.");
   await button(page, "Next position").click();
-  await expect(page).not.toHaveURL(/seed=1$/);
+  await expect(page).not.toHaveURL(/seed=b1$/);
   expect(await page.evaluate(() => document.documentElement.scrollWidth)).toBe(phone.width);
 });
 

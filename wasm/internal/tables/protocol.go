@@ -12,9 +12,9 @@ type Command struct {
 	Member int            `json:"member,omitempty"`
 	Entry  *logtable.Cell `json:"entry,omitempty"`
 
-	// Level and Seed select a practice position.
+	// Level and Seed select a practice position. Seed is as logtable.ParseSeed reads it.
 	Level   int               `json:"level,omitempty"`
-	Seed    int               `json:"seed,omitempty"`
+	Seed    string            `json:"seed,omitempty"`
 	Attempt *logtable.Attempt `json:"attempt,omitempty"`
 }
 

@@ -51,7 +51,11 @@ func execute(c *Command) (Response, error) {
 }
 
 func practise(c *Command) (Response, error) {
-	p, err := logtable.Practice(logtable.Level(c.Level), uint64(c.Seed))
+	seed, err := logtable.ParseSeed(c.Seed)
+	if err != nil {
+		return Response{}, err
+	}
+	p, err := logtable.Practice(logtable.Level(c.Level), seed)
 	if err != nil {
 		return Response{}, err
 	}

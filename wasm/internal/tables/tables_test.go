@@ -39,7 +39,7 @@ func TestEntryOnAMajorityIsLost(t *testing.T) {
 }
 
 func TestPracticeHidesTheAnswersUntilAnAttempt(t *testing.T) {
-	c := Command{Kind: CmdPractice, Level: 6, Seed: 1}
+	c := Command{Kind: CmdPractice, Level: 6, Seed: "b1"}
 	if r := Do(&c); r.Table == nil || r.Answers != nil {
 		t.Errorf("without an attempt, the response is %+v", r)
 	}
@@ -52,13 +52,14 @@ func TestPracticeHidesTheAnswersUntilAnAttempt(t *testing.T) {
 // Anybody can edit the page's address, from which the commands come.
 func TestEveryCommandGetsAResultOrAProblem(t *testing.T) {
 	number := rapid.IntRange(-2, 8)
+	seed := rapid.SampledFrom([]string{"1", "b1", "b", "bb1", "-1", ""})
 	kinds := []CommandKind{CmdSolve, CmdHistory, CmdFuture, CmdPractice, "other"}
 	texts := []string{figure8c, "1 | * | 1 2", "2 1 | 1 | 1", "- | - | -", "1 | 1", ""}
 
 	rapid.Check(t, func(t *rapid.T) {
 		r := Do(&Command{
 			Kind: rapid.SampledFrom(kinds).Draw(t, "kind"), Text: rapid.SampledFrom(texts).Draw(t, "text"),
-			Member: number.Draw(t, "member"), Level: number.Draw(t, "level"), Seed: number.Draw(t, "seed"),
+			Member: number.Draw(t, "member"), Level: number.Draw(t, "level"), Seed: seed.Draw(t, "seed"),
 			Entry:   &logtable.Cell{Member: number.Draw(t, "row"), Column: number.Draw(t, "column")},
 			Attempt: &logtable.Attempt{Winners: rapid.SliceOf(number).Draw(t, "winners"), Safe: number.Draw(t, "safe")},
 		})

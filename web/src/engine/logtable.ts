@@ -74,6 +74,8 @@ export const nobody = -1;
 
 export const hardestLevel = 6;
 
+export const balancedPrefix = "b";
+
 export const possibleQuestion = "Can these logs occur?";
 
 export const winnersQuestion = "Who can win the next election?";

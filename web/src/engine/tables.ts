@@ -10,9 +10,9 @@ export interface Command {
   /** Member is the one whose future is wanted, and Entry is what that run is about, if anything. */
   member?: number;
   entry?: logtable.Cell;
-  /** Level and Seed select a practice position. */
+  /** Level and Seed select a practice position. Seed is as logtable.ParseSeed reads it. */
   level?: number;
-  seed?: number;
+  seed?: string;
   attempt?: logtable.Attempt;
 }
 

@@ -1,6 +1,13 @@
 // Generated positions: for practice with feedback, and as homework without.
 import { useLayoutEffect, useState } from "preact/hooks";
-import { type Attempt, type Feedback, hardestLevel, nobody, type Questions } from "../engine/logtable";
+import {
+  type Attempt,
+  balancedPrefix,
+  type Feedback,
+  hardestLevel,
+  nobody,
+  type Questions,
+} from "../engine/logtable";
 import type { Answers, Table } from "../engine/tables";
 import { primaryAction } from "../lessons/frame";
 import { useShortcuts } from "../lessons/shortcuts";
@@ -22,7 +29,9 @@ const numberOr = (text: string | undefined, fallback: number) =>
 
 const toLevel = (number: number) => Math.max(1, Math.min(number, hardestLevel));
 
-const randomSeed = () => 1 + Math.floor(Math.random() * 999_999);
+const randomSeed = () => `${balancedPrefix}${1 + Math.floor(Math.random() * 999_999)}`;
+
+const seedPattern = RegExp(`^${balancedPrefix}?\\d{1,9}$`);
 
 /** A learner goes up a level after getting so many positions in a row right at the first try. */
 const streakPerLevel = 2;
@@ -32,17 +41,17 @@ export function Practice() {
   const level = toLevel(numberOr(practice, 1));
   const lastLevel = Math.max(level, toLevel(numberOr(upto, hardestLevel)));
   const [firstSeed] = useState(randomSeed);
-  const seed = numberOr(seedText, firstSeed);
+  const seed = seedText && seedPattern.test(seedText) ? seedText : firstSeed;
   const [streak, setStreak] = useState(0);
 
   // A shared link needs the seed.
   useLayoutEffect(() => {
-    if (seedText === undefined) go({ practice, upto, seed: String(seed) }, "minor");
+    if (seedText === undefined) go({ practice, upto, seed }, "minor");
   }, [seedText]);
 
   const open = (newLevel: number, newStreak: number) => {
     setStreak(newStreak);
-    go({ practice: String(newLevel), upto, seed: String(randomSeed()) });
+    go({ practice: String(newLevel), upto, seed: randomSeed() });
     scrollTo(0, 0);
   };
   const next = (wasRightAtOnce: boolean) => {
@@ -56,7 +65,7 @@ export function Practice() {
 interface PositionProps {
   level: number;
   lastLevel: number;
-  seed: number;
+  seed: string;
   onLevel: (level: number) => void;
   onNext: (wasRightAtOnce: boolean) => void;
 }
@@ -89,7 +98,7 @@ function formatChoices({ isPossible, winners, safe }: Choices): string {
 }
 
 /** Returns the work on a position, and a function that changes it. Only the choices outlast the page. */
-function useWork(level: number, seed: number) {
+function useWork(level: number, seed: string) {
   const position = `${level}.${seed}`;
   const shelf = answerShelf(position);
   const [shown, setShown] = useState<{ position: string; work: Work }>();
@@ -206,16 +215,15 @@ function LevelMenu({ level, lastLevel, onLevel }: Pick<PositionProps, "level" | 
 }
 
 /** A student's own position. The answers are in the address, which the student hands in, and are also saved. */
-export function Homework() {
-  const { homework, winners, safe } = address.value;
-  const seed = Number(homework);
+export function Homework({ seed }: { seed: string }) {
+  const { winners, safe } = address.value;
   const { table, asks, problem, isPending } = useResponse({ kind: "practice", level: hardestLevel, seed });
 
   const shelf = answerShelf(`homework.${seed}`);
   const choices = parseChoices(new URLSearchParams({ ...(winners && { winners }), ...(safe && { safe }) }));
   const text = formatChoices(choices);
   const show = (answer: string) =>
-    go({ homework: String(seed), ...Object.fromEntries(new URLSearchParams(answer)) }, "minor");
+    go({ homework: seed, ...Object.fromEntries(new URLSearchParams(answer)) }, "minor");
   const change = (changed: Choices) => {
     shelf.continueFrom(text);
     shelf.save(formatChoices(changed));

@@ -1,4 +1,5 @@
 import { render } from "preact";
+import { balancedPrefix } from "../engine/logtable";
 import { DamagedLink, hasDamagedSeed } from "../shared/homework-link";
 import { showDownloads } from "../shared/loading";
 import { registerServiceWorker } from "../shared/offline";
@@ -21,10 +22,11 @@ export function startLogs(root: HTMLElement): void {
 
 function Page() {
   const { homework, practice, winners = "", safe = "" } = address.value;
-  if (hasDamagedSeed(new URLSearchParams(Object.entries(address.value)))) return <DamagedLink />;
+  if (hasDamagedSeed(new URLSearchParams(Object.entries(address.value)), balancedPrefix))
+    return <DamagedLink />;
   if (homework !== undefined) {
     const areAnswersIntact = /^(\d(\.\d)*)?$/.test(winners) && /^\d*$/.test(safe);
-    return areAnswersIntact ? <Homework /> : <DamagedLink />;
+    return areAnswersIntact ? <Homework seed={homework} /> : <DamagedLink />;
   }
   return practice === undefined ? <TablePage /> : <Practice />;
 }

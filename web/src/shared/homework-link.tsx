@@ -3,12 +3,13 @@ import { SiteHeader } from "./site-header";
 
 /**
  * Whether a link was meant to open homework but has no valid seed. Besides the seed itself, the parameter's name can be
- * cut off ("homew") or escaped ("amp;homework").
+ * cut off ("homew") or escaped ("amp;homework"). The seed may begin with `prefix`.
  */
-export function hasDamagedSeed(link: URLSearchParams): boolean {
+export function hasDamagedSeed(link: URLSearchParams, prefix = ""): boolean {
+  const seed = RegExp(`^(${prefix})?[1-9]\\d{0,8}$`);
   return [...link].some(([name, value]) =>
     name === "homework"
-      ? !/^[1-9]\d{0,8}$/.test(value)
+      ? !seed.test(value)
       : name.includes("homework") || (name !== "" && "homework".startsWith(name)),
   );
 }

@@ -20,7 +20,7 @@ var (
 		`^s(=|%3[dD])[0-9]|(^|[&/])(homework|moves|winners|safe|only|` + anyRuleName + `)=`)
 	lessonPattern    = regexp.MustCompile(`([0-9]+-[a-z-]+)&homework=`)
 	seedPattern      = regexp.MustCompile(`^([0-9]{1,9})(?:$|[^[:alnum:]])`)
-	blankTaskPattern = regexp.MustCompile(`(homework=[0-9]+|&only=[a-z,%2C-]+)([^&[:alnum:]][^&]*)?$`)
+	blankTaskPattern = regexp.MustCompile(`(homework=[a-z]?[0-9]+|&only=[a-z,%2C-]+)([^&[:alnum:]][^&]*)?$`)
 )
 
 // param returns the value of a parameter, which is still percent-encoded, or "" if there is none.

@@ -21,26 +21,29 @@ func (logsAssignment) studentSeed(id string) (uint64, error) { return lessons.Se
 
 //nolint:unparam // required by seededAssignment
 func (logsAssignment) link(seed uint64) (page, fragment string, err error) {
-	return "logs.html", fmt.Sprintf("#logs/homework=%d", seed), nil
+	return "logs.html", fmt.Sprint("#logs/homework=", logtable.Seed{Number: seed, IsBalanced: true}), nil
 }
 
 // logsAnswer is one reading of a student's link. It's the zero value if the link is damaged.
 type logsAnswer struct {
-	seed uint64
+	seed logtable.Seed
 	// winners lists members, such as 2.3.5, and safe is the number of safe entries. Both consist of single digits.
 	winners, safe string
 }
 
 var (
-	winnersPattern = regexp.MustCompile(`^[0-9](?:\.[0-9])*$`)
-	safePattern    = regexp.MustCompile(`^[0-9](?:$|[^0-9])`)
+	// logsSeedPattern is like seedPattern, but also matches the seeds that select the balanced generator.
+	logsSeedPattern = regexp.MustCompile(`^(` + logtable.BalancedPrefix + `?[0-9]{1,9})(?:$|[^[:alnum:]])`)
+	winnersPattern  = regexp.MustCompile(`^[0-9](?:\.[0-9])*$`)
+	safePattern     = regexp.MustCompile(`^[0-9](?:$|[^0-9])`)
 )
 
 func parseLogsAnswer(l address) logsAnswer {
-	seed, hasSeed := l.homeworkSeed()
-	if !hasSeed || !winnersPattern.MatchString(l.param("winners")) || !safePattern.MatchString(l.param("safe")) {
+	match := logsSeedPattern.FindStringSubmatch(l.param("homework"))
+	if match == nil || !winnersPattern.MatchString(l.param("winners")) || !safePattern.MatchString(l.param("safe")) {
 		return logsAnswer{}
 	}
+	seed, _ := logtable.ParseSeed(match[1]) // the pattern matches only valid seeds
 	return logsAnswer{seed, l.param("winners"), l.param("safe")[:1]}
 }
 
@@ -63,7 +66,7 @@ func (a logsAssignment) grade(s submission) result {
 		if answer == (logsAnswer{}) {
 			return damaged(link.ErrDamaged.Error())
 		}
-		r := s.seeds.apply(a.check(answer), answer.seed, "these answers are for")
+		r := s.seeds.apply(a.check(answer), answer.seed.Number, "these answers are for")
 		if r.seedMatch == seedAssigned {
 			ownAnswers[answer] = true
 		}

@@ -83,7 +83,7 @@ func TestLinksOpenTheTask(t *testing.T) {
 		"https://example.org/lessons/07-leftover.html": "",
 	} {
 		rows, _, err := runGrade(t, "logs", "--links", "--base", base, "anna")
-		if (err != nil) != (want == "") || (err == nil && rows[0][1] != want+"#logs/homework=1") {
+		if (err != nil) != (want == "") || (err == nil && rows[0][1] != want+"#logs/homework=b1") {
 			t.Errorf("%q gives %q and the error %v, want %q", base, rows, err, want)
 		}
 	}
