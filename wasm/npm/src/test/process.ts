@@ -68,10 +68,8 @@ export class Processes {
   /** Calls `main` in a new instance, and again after each crash. The first instance to finish settles the promise. */
   start<T>(main: () => T): Promise<Awaited<T>> {
     this.isUsed = true;
-    if (currentInstance()) {
-      this.noteMistake("cluster.process was called inside a process. Start each process from the test");
-      return new Promise(() => {});
-    }
+    if (currentInstance())
+      return this.refuse("cluster.process was called inside a process. Start each process from the test");
 
     return new Promise((resolve, reject) => {
       let hasResolved = false;
@@ -108,6 +106,12 @@ export class Processes {
           "Create the client from the options that cluster.process passes to your function",
       );
     }
+  }
+
+  /** Ends the run because of a mistake in the test. The promise never settles, so the test can't swallow it. */
+  refuse(text: string): Promise<never> {
+    this.noteMistake(text);
+    return new Promise(() => {});
   }
 
   private noteMistake(text: string): void {

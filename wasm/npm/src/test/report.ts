@@ -1,4 +1,4 @@
-import { mkdirSync, mkdtempSync, writeFileSync } from "node:fs";
+import { chmodSync, mkdirSync, mkdtempSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { basename, join, resolve } from "node:path";
 import type { Failure, Report } from "./protocol.ts";
@@ -15,7 +15,9 @@ export function saveReport({ seed, page }: Failure, { scenario, hash }: Report):
   try {
     const parent = resolve(process.env.CASTAWAY_REPORT_DIR || tmpdir());
     mkdirSync(parent, { recursive: true });
-    const stem = join(mkdtempSync(join(parent, "castaway-")), `seed-${seed}`);
+    const directory = mkdtempSync(join(parent, "castaway-"));
+    if (process.env.CASTAWAY_REPORT_DIR) chmodSync(directory, 0o755); // CI might collect it as another user
+    const stem = join(directory, `seed-${seed}`);
     const [reportFile, scenarioFile] = [`${stem}.html`, `${stem}.scenario`];
     writeFileSync(reportFile, page);
     writeFileSync(scenarioFile, scenario);

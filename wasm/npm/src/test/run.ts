@@ -233,12 +233,18 @@ async function runSeed(
         "bug",
       );
     }
+    if (hasEnded && !time.failure && cluster.numPendingChecks > 0)
+      throw new Error(
+        "castaway/test: the test ended before cluster.eventually had finished, so await that call",
+      );
+
     const calls = engine.describeCalls();
     const run = { report: await time.finish(cluster.report()), hasProcess: processes.isUsed };
     if (!hasEnded) {
       const seconds = timeout ? timeout / 1000 : Math.round(time.now() / 1000);
       const text = `the test did not end within ${seconds} s of virtual time (the option timeout).`;
-      const details = `Calls in flight: ${calls || "none"}${escapes.realTimer}`;
+      const hint = processes.isUsed ? "\nIf a process runs forever, don't await cluster.process." : "";
+      const details = `Calls in flight: ${calls || "none"}${escapes.realTimer}${hint}`;
       return { ...run, failure: { outcome: "hung", text: `${text}\n${details}` } };
     }
     if (time.failure) {

@@ -127,6 +127,9 @@ export class Server {
 
 /** A simulated cluster. Its requests and methods take time, so fake timers must advance while they are awaited. */
 export class Cluster extends Server {
+  /** @internal Counts the calls of `eventually` that haven't settled. */
+  numPendingChecks = 0;
+
   /** @internal */
   constructor(
     engine: Engine,
@@ -155,6 +158,10 @@ export class Cluster extends Server {
   async process<T>(main: (options: ClientOptions) => T): Promise<Awaited<T>> {
     if (!this.processes)
       throw new Error("castaway/test: cluster.process needs virtual time, so use it inside run");
+    if (typeof main !== "function")
+      return this.processes.refuse(
+        "cluster.process needs a function that it can call again after each crash",
+      );
     return this.processes.start(() => main(this.options()));
   }
 
@@ -202,24 +209,16 @@ export class Cluster extends Server {
 
   /**
    * Checks that the program recovers from the faults. It calls `waitForFaults`, and then calls `check` every 100 ms
-   * until `check` does not throw. If `check` still fails after `limit` milliseconds, the promise rejects with the last
-   * error. A call of `check` that takes ten seconds counts as failed.
+   * until it passes. A call fails if it throws, returns `false`, or takes ten seconds. If `check` still fails after
+   * `limit` milliseconds, the promise rejects with the last error.
    */
   async eventually(limit: number, check: () => unknown): Promise<void> {
-    await this.waitForFaults();
-    for (const began = Date.now(); ; await new Promise((resolve) => setTimeout(resolve, 100))) {
-      let timer: ReturnType<typeof setTimeout> | undefined;
-      const timeout = new Promise((_, reject) => {
-        timer = setTimeout(() => reject(new Error("castaway/test: eventually: the check timed out")), 10_000);
-      });
-      try {
-        await Promise.race([check(), timeout]);
-        return;
-      } catch (error) {
-        if (!(Date.now() - began < limit)) throw error;
-      } finally {
-        clearTimeout(timer);
-      }
+    this.numPendingChecks++;
+    try {
+      await this.waitForFaults();
+      await retry(limit, check);
+    } finally {
+      this.numPendingChecks--;
     }
   }
 
@@ -243,5 +242,24 @@ export class Cluster extends Server {
   /** @internal */
   async report(): Promise<Report> {
     return (await this.engine.execute({ op: "check" })).report as Report;
+  }
+}
+
+/** Implements `eventually` once the faults have ended. */
+async function retry(limit: number, check: () => unknown): Promise<void> {
+  for (const began = Date.now(); ; await new Promise((resolve) => setTimeout(resolve, 100))) {
+    let timer: ReturnType<typeof setTimeout> | undefined;
+    const timeout = new Promise((_, reject) => {
+      timer = setTimeout(() => reject(new Error("castaway/test: eventually: the check timed out")), 10_000);
+    });
+    try {
+      const result = await Promise.race([check(), timeout]);
+      if (result === false) throw new Error("castaway/test: eventually: the check returned false");
+      return;
+    } catch (error) {
+      if (!(Date.now() - began < limit)) throw error;
+    } finally {
+      clearTimeout(timer);
+    }
   }
 }

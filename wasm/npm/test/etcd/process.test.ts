@@ -279,6 +279,9 @@ test("a client that a real process couldn't have is a mistake, not a pass or a f
   const nested = (cluster: Cluster) => cluster.process(() => cluster.process(() => {}));
   await expect(run(nested, once)).rejects.toThrow(/^castaway.test: .*inside a process/);
 
+  const started = (cluster: Cluster) => cluster.process(Promise.resolve() as never);
+  await expect(run(started, once)).rejects.toThrow(/^castaway.test: .*needs a function/);
+
   const cluster = await startCluster({ members: 1 });
   await expect(cluster.process(() => {}).finally(() => cluster.close())).rejects.toThrow("inside run");
 });

@@ -197,7 +197,19 @@ test("the reliable client works during faults, and eventually waits for a check"
 
     await expect(cluster.eventually(1000, () => expect(1).toBe(2))).rejects.toThrow("expected 1 to be 2");
     await expect(cluster.eventually(1000, () => new Promise(() => {}))).rejects.toThrow("check timed out");
+    await expect(cluster.eventually(1000, async () => false)).rejects.toThrow("returned false");
+    let calls = 0;
+    await cluster.eventually(1000, () => ++calls === 3);
+    expect(calls).toBe(3);
   }, once);
+});
+
+test("a test that doesn't await eventually can't pass", async () => {
+  const forgetful = async (cluster: Cluster) => {
+    await new Etcd3(cluster.options()).put("a").value("");
+    void cluster.eventually(1000, () => false);
+  };
+  await expect(run(forgetful, once)).rejects.toThrow("await that call");
 });
 
 test.for<[string, (error: Error) => unknown]>([
