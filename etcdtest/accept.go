@@ -134,9 +134,7 @@ func (r *runner) logAcceptances() {
 	for _, known := range r.settings.accepted {
 		use := r.useOf(known, runs)
 		if use.first != nil {
-			gotest.Announce(r.t, fmt.Sprintf("etcdtest: accepted %q in %s and %s: %s\nTo repeat it: %s",
-				known.pattern, english.Count(use.numAimed, "aimed run"), english.Count(use.numRandom, "random run"),
-				known.reason, r.commandFor(seedtest.Unshrunk(use.first))))
+			gotest.Announce(r.t, use.format(known)+"To repeat it: "+r.commandFor(seedtest.Unshrunk(use.first)))
 		}
 		for _, warning := range r.warningsAbout(known, use) {
 			gotest.Announce(r.t, "etcdtest: warning: "+warning)
@@ -151,6 +149,15 @@ type acceptanceUse struct {
 	// lines has the distinct places of the failures, and shots the aimed faults that caused them.
 	lines []string
 	shots []aim.Shot
+}
+
+func (use acceptanceUse) format(known acceptance) string {
+	text := fmt.Sprintf("etcdtest: accepted %q in %s and %s: %s\n", known.pattern,
+		english.Count(use.numAimed, "aimed run"), english.Count(use.numRandom, "random run"), known.reason)
+	if use.numAimed == 0 {
+		text += "If you've fixed that bug, remove the option, because another one is causing the same message.\n"
+	}
+	return text
 }
 
 func (r *runner) useOf(known acceptance, runs []*result) (use acceptanceUse) {

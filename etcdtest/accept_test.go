@@ -154,7 +154,7 @@ func init() {
 		},
 		"other-kind-in-a-random-run": {
 			test: unsaved, options: options{only(faults.QuorumLoss, faults.ProgramPause, faults.LeaseOutage), acceptBoth},
-			want: []string{`in 0 aimed runs and \d random`}, unwanted: "Remove that",
+			want: []string{`in 0 aimed runs and \d random.*\n.*remove the option`}, unwanted: "Remove that",
 		},
 		"later-check": {
 			test: checksTwice, options: options{losses, acceptBoth}, fails: true,
