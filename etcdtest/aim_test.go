@@ -266,7 +266,7 @@ func init() {
 		},
 		"budget": {
 			test: manySites, options: options{etcdtest.AimedRuns(17)},
-			want: []string{"17 aimed runs passed", `Never hit: get \* .*budget`, `\d+ aimed runs left`}, unwanted: "Never hit: put",
+			want: []string{"17 aimed runs passed", `Never hit: get \* .*budget`, `Skipped \d+ aimed runs`}, unwanted: "Never hit: put",
 		},
 
 		"works-after-crash": {

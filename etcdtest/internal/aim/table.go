@@ -134,7 +134,8 @@ func (s *Search) Warnings() (lines []string) {
 	lines = append(lines, s.formatKindsWithoutEffect()...)
 	lines = append(lines, s.formatInterruptions()...)
 	if len(s.queue) > 0 {
-		lines = append(lines, fmt.Sprintf("%s left, because %s", english.Count(len(s.queue), "aimed run"), overBudget))
+		skipped := english.Count(len(s.queue), "aimed run")
+		lines = append(lines, fmt.Sprintf("Skipped %s because %s", skipped, overBudget))
 	}
 	return lines
 }
