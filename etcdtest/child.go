@@ -18,7 +18,6 @@ import (
 	"github.com/castaway-kv/castaway/etcdtest/inject"
 	"github.com/castaway-kv/castaway/etcdtest/internal/aim"
 	"github.com/castaway-kv/castaway/etcdtest/internal/explore"
-	"github.com/castaway-kv/castaway/etcdtest/internal/hazard"
 	"github.com/castaway-kv/castaway/etcdtest/internal/stall"
 	"github.com/castaway-kv/castaway/etcdtest/internal/steps"
 	"github.com/castaway-kv/castaway/etcdtest/simserver"
@@ -367,7 +366,7 @@ func (c *child) finish(e ending, text string) (hasPassed bool) {
 	needsReport := c.Save || hasFailed || r.Failure != nil || r.Result.Verdict.IsFailure()
 	isClockReadable := e == completed || e == hung // otherwise, the caller might be outside the bubble
 	if recorder := cluster.recorder(); recorder != nil && isClockReadable && (needsReport || c.Describe) {
-		r.Result.Hazards = hazard.Find(recorder.Record())
+		r.Result.FindHazards(recorder.Record())
 	}
 	if hasPassed {
 		r.Warnings = cluster.hazardWarnings()

@@ -143,7 +143,7 @@ func (r *round) lateWrite(g *generator, call *simserver.HeldCall) (string, func(
 	calls := 1 + g.IntN(1<<g.IntN(5))
 	limit := logUniform(g.Rand, 100*time.Millisecond, 10*time.Second)
 	return formatDisconnect(disconnects), func() {
-		r.RecordFault(call.Text + " is delayed in the network")
+		r.RecordFault(call.Text+" is delayed in the network", call.Client)
 		if disconnects && sleep(r.transient, delay) {
 			call.Disconnect()
 		}
@@ -167,7 +167,7 @@ func (r *round) watchGap(g *generator, call *simserver.HeldCall) (string, func()
 	}
 
 	return formatDelay(delay) + commands, func() {
-		r.RecordFault(call.Text + " is delayed in the network")
+		r.RecordFault(call.Text+" is delayed in the network", call.Client)
 		if sleep(r.transient, delay) {
 			r.ExecAll(commands)
 		}
@@ -181,7 +181,7 @@ func (r *round) watchLag(g *generator, call *simserver.HeldCall) (string, func()
 	delay := g.length() / 2
 	disconnects := g.IntN(4) == 0
 	return formatDelay(delay) + formatDisconnect(disconnects), func() {
-		r.RecordFault("the watch of " + call.Client + " lags")
+		r.RecordFault("the watch of "+call.Client+" lags", call.Client)
 		if sleep(r.transient, delay) && disconnects {
 			call.Disconnect()
 		} else {

@@ -51,7 +51,7 @@ func (r *round) crash(g *generator, call *simserver.HeldCall) (string, func()) {
 	return "; its process " + text, func() {
 		var p Process
 		r.Locked(func() { p = r.processes[call.Client] })
-		r.Caption(call.Text + "; its process " + text)
+		r.Caption(call.Text+"; its process "+text, call.Client)
 		call.Release(fault)
 		p.Crash(r.transient, downtime)
 	}
@@ -105,7 +105,7 @@ func (r *round) suspendWriter() {
 	r.outlast(length)
 	r.quietly(func() {
 		if r.admit(number, faults.ProgramPause, text, length) {
-			r.Caption(text)
+			r.Caption(text, call.Client, holder)
 			r.ExecAll(fmt.Sprintf("pause client %s %dms", holder, length.Milliseconds()))
 		} else {
 			release() // the omitted fault still takes its time, so that it postpones the others about as long
@@ -163,13 +163,14 @@ func (s *Session) BeforeTouch(text string) {
 	length := g.beyondLeases()
 	text = fmt.Sprintf("a goroutine is suspended for %v before it %s", length.Round(100*time.Millisecond), text)
 	var command string
-	if holder := pick(g, g.Leases).Client; holder != "" {
+	holder := pick(g, g.Leases).Client
+	if holder != "" {
 		command = fmt.Sprintf("; pause client %s %dms", holder, length.Milliseconds())
 	}
 
 	r.outlast(length)
 	if r.admit(number, faults.ProgramPause, text+command, length) {
-		r.Caption(text)
+		r.Caption(text, holder)
 		r.ExecAll(command)
 		sleep(r.transient, length)
 	}

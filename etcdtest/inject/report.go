@@ -31,6 +31,8 @@ type Result struct {
 	// Steps and Hazards are left to Describe, because only a failure needs them.
 	Steps   steps.List
 	Hazards []steps.Hazard
+	// HasAllHazards is set if the whole run was analyzed, so that it has no hazards besides those listed.
+	HasAllHazards bool
 	// hasControl is set once Hazards have been compared with those of a run without faults.
 	hasControl bool
 	// Storms are those of simserver.Cluster.
@@ -41,8 +43,14 @@ func (r *Result) result() *Result { return r }
 
 // Describe adds the steps and hazards of the run so far.
 func (r *Result) Describe(recorder *steps.Recorder) {
-	r.Hazards = hazard.Find(recorder.Record())
+	r.FindHazards(recorder.Record())
 	r.Steps = recorder.Steps(r.Hazards...)
+}
+
+// FindHazards is like Describe, without the steps.
+func (r *Result) FindHazards(record steps.Record) {
+	r.Hazards = hazard.Find(record)
+	r.HasAllHazards = hazard.AreAll(r.Hazards, record)
 }
 
 // OmitHazardsOf removes the hazards that a run without faults has too, since the program probably causes those on
@@ -52,7 +60,7 @@ func (r *Result) OmitHazardsOf(control *Result) {
 		return
 	}
 
-	r.hasControl = true
+	r.hasControl = control.HasAllHazards || control.Verdict.IsFailure()
 	if !control.Verdict.IsFailure() {
 		r.Hazards = slices.DeleteFunc(r.Hazards, func(h steps.Hazard) bool {
 			return slices.ContainsFunc(control.Hazards, h.IsLike)
@@ -61,7 +69,7 @@ func (r *Result) OmitHazardsOf(control *Result) {
 }
 
 // Hazard returns the hazard that best explains a failure of the program, or nil. If the run had random faults and
-// there's no run without them to compare, it passes over the kinds that might be deliberate.
+// there's no complete run without them to compare, it passes over the kinds that might be deliberate.
 func (r *Result) Hazard() *steps.Hazard {
 	i := slices.IndexFunc(r.Hazards, func(h steps.Hazard) bool {
 		return r.hasControl || len(r.Faults) == 0 || !hazard.NeedsNoFault(h)

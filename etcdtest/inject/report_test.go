@@ -3,6 +3,7 @@ package inject
 import (
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/castaway-kv/castaway/etcdtest/internal/steps"
 	"github.com/castaway-kv/castaway/internal/seedtest"
@@ -11,7 +12,16 @@ import (
 func TestChoiceOfHazard(t *testing.T) {
 	hazards := []steps.Hazard{{Kind: "overwrite", Site: "a.go:1"}, {Kind: "repeated-write", Site: "a.go:2"}}
 	result := func(v seedtest.Verdict, list ...steps.Hazard) *Result {
-		return &Result{Outcome: seedtest.Outcome{Verdict: v}, Hazards: slices.Clone(list)}
+		return &Result{Outcome: seedtest.Outcome{Verdict: v}, Hazards: slices.Clone(list), HasAllHazards: true}
+	}
+	described := func(requests int) *Result {
+		recorder := steps.NewRecorder(func() time.Duration { return 0 })
+		for range requests {
+			recorder.Begin(steps.Origin{Client: "c1"}, "Status").End(nil, nil)
+		}
+		r := result(seedtest.Passed)
+		r.Describe(recorder)
+		return r
 	}
 
 	for name, c := range map[string]struct {
@@ -20,7 +30,8 @@ func TestChoiceOfHazard(t *testing.T) {
 	}{
 		"no control":         {nil, "repeated-write"},
 		"unfinished control": {result(seedtest.Undecided), "repeated-write"},
-		"clean control":      {result(seedtest.Passed), "overwrite"},
+		"clean control":      {described(10), "overwrite"},
+		"too long a control": {described(20_000), "repeated-write"},
 		"routine overwrite":  {result(seedtest.Passed, hazards[0]), "repeated-write"},
 		"other call site":    {result(seedtest.Passed, steps.Hazard{Kind: "overwrite", Site: "b.go:1"}), "overwrite"},
 		"failing control":    {result(seedtest.Failed, hazards...), "overwrite"},

@@ -124,7 +124,7 @@ func (c *Cluster) partitionClient(args []string) error {
 		for x := range c.conns {
 			c.updateConn(x)
 		}
-		c.recordFault(subject + " partitioned from " + from)
+		c.recordFault(subject+" partitioned from "+from, client)
 		return nil
 	})
 }
@@ -140,7 +140,7 @@ func (c *Cluster) blackhole(client string) error {
 			x.isDead = x.isDead || x.client == client
 			c.updateConn(x)
 		}
-		c.recordFault("the connections of " + client + " are dead, but stay open")
+		c.recordFault("the connections of "+client+" are dead, but stay open", client)
 		return nil
 	})
 }

@@ -43,18 +43,20 @@ func (m *Member) origin(ctx context.Context) (from steps.Origin, mustRecord bool
 	return from, !recordsItself
 }
 
-// RecordFault adds a step for a fault, or for its end.
-func (c *Cluster) RecordFault(text string) { c.Locked(func() { c.recordFault(text) }) }
+// RecordFault adds a step for a fault, or for its end. victims are the clients that the fault singles out.
+func (c *Cluster) RecordFault(text string, victims ...string) {
+	c.Locked(func() { c.recordFault(text, victims...) })
+}
 
-func (c *Cluster) recordFault(text string) {
+func (c *Cluster) recordFault(text string, victims ...string) {
 	c.recording.hasFaults = true
-	c.recorder.Add(steps.Fault(text))
+	c.recorder.Note(steps.Noted{Step: steps.Fault(text), Victims: victims})
 }
 
 // Caption is like RecordFault for a fault outside the cluster. The saved scenario shows it too.
-func (c *Cluster) Caption(text string) {
+func (c *Cluster) Caption(text string, victims ...string) {
 	c.Locked(func() {
-		c.recordFault(text)
+		c.recordFault(text, victims...)
 		c.actions.save(c.world) // the lines must be in the order of time
 		c.actions.lines.append(fmt.Sprintf("at %v say %s\n", c.world.Now(), kv.Quote(text)))
 	})
@@ -148,22 +150,28 @@ func (c *Cluster) recordAction(e trace.Event, sub *subscription) {
 		}
 	}
 
-	if text, ok := e.Sentence(); ok && !isAboutSlot(&e) {
+	switch text, ok := e.Sentence(); {
+	case !ok || isAboutSlot(&e):
+	case e.Kind == trace.ActionDone && clientOf(&e) != "":
+		c.recordFault(text, clientOf(&e))
+	default:
 		c.recordFault(text)
 	}
 }
 
-// isAboutSlot reports whether e only repeats, for a further slot, what has happened to a real client.
-func isAboutSlot(e *trace.Event) bool {
-	name := e.Client
+// clientOf returns the client or slot that e concerns, or "".
+func clientOf(e *trace.Event) string {
 	switch a := e.Action.(type) {
 	case action.PauseClient:
-		name = a.Client
+		return a.Client
 	case action.Disconnect:
-		name = a.Client
+		return a.Client
 	}
-	return strings.Contains(name, "/")
+	return e.Client
 }
+
+// isAboutSlot reports whether e only repeats, for a further slot, what has happened to a real client.
+func isAboutSlot(e *trace.Event) bool { return strings.Contains(clientOf(e), "/") }
 
 // recordEntry records the effect of an entry that has been applied for the first time.
 func (c *Cluster) recordEntry(e *trace.Event) {

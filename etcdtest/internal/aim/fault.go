@@ -233,7 +233,7 @@ func (f *fault) loseResponse(held *simserver.HeldCall) {
 // If the client sends no such requests, the write is applied after a timeout.
 func (f *fault) delayWrite(held *simserver.HeldCall) {
 	f.hit("%v takes effect after %s has given up on it", f.shot.Site, held.Client)
-	f.sim.RecordFault(held.Text + " is delayed in the network")
+	f.sim.RecordFault(held.Text+" is delayed in the network", held.Client)
 
 	var writes atomic.Int64
 	due, setDue := context.WithTimeout(f.active, retryTime+min(f.shot.Period, maxLateness)+commitTime)
@@ -267,7 +267,8 @@ func (f *fault) crash(held *simserver.HeldCall) {
 		downtime = f.beyondLeases()
 	}
 
-	f.sim.Caption(f.hit("the process of %s crashes after %v, and is down for %v", held.Client, f.shot.Site, downtime))
+	text := f.hit("the process of %s crashes after %v, and is down for %v", held.Client, f.shot.Site, downtime)
+	f.sim.Caption(text, held.Client)
 	held.Release(simserver.DropResponse)
 	f.call.process.Crash(f.active, downtime)
 	f.lastFor(downtime)

@@ -106,7 +106,7 @@ func (f *fault) suspend(when string) {
 	period := min(f.shot.Period, maxPeriod).Round(time.Second)
 	length := f.beyondLeases() + period
 	name := cmp.Or(f.call.holder.name, "a goroutine")
-	f.sim.Caption(f.hit("%s is suspended for %v %s %v", name, length, when, f.shot.Site))
+	f.sim.Caption(f.hit("%s is suspended for %v %s %v", name, length, when, f.shot.Site), f.call.holder.name)
 	if !f.call.HasLease {
 		if f.shot.NeedsLease {
 			f.recordNoEffect(noLease)

@@ -146,7 +146,7 @@ func hasChanged(r *replica.Replica, span kv.Span, after kv.Revision) bool {
 // delayWatch records the fault, and waits for length. held is the creation of a watcher, or a response with its events.
 func (f *fault) delayWatch(held *simserver.HeldCall, length time.Duration) {
 	f.hit("%s's %v is %v late", held.Client, f.shot.Site, length)
-	f.sim.RecordFault(held.Text + " is delayed in the network")
+	f.sim.RecordFault(held.Text+" is delayed in the network", held.Client)
 	f.lastFor(length)
 }
 

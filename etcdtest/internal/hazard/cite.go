@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"reflect"
-	"regexp"
 	"slices"
 
 	"github.com/castaway-kv/castaway/etcdtest/internal/steps"
@@ -20,20 +19,17 @@ const maxSteps = 6
 type citation struct {
 	steps.Citation
 	at moment
+	// call is nil unless the step is about one.
+	call *call
 }
 
-// arrange puts the steps in order, and adds the fault that led to them if it's clear which one that is.
-func (h *history) arrange(cited []citation) (list []steps.Citation) {
+// arrange puts the steps of a client's hazard in order, and adds the fault that led to them if there is one.
+func (h *history) arrange(subject *client, cited []citation) (list []steps.Citation) {
 	slices.SortStableFunc(cited, func(a, b citation) int { return cmp.Compare(a.at, b.at) })
 	cited = slices.Compact(cited)
-
-	// One fault can take several steps: its start, what it does to a request, and its end.
-	const maxStepsOfOneFault = 4
-	n, _ := slices.BinarySearch(h.faults, cited[len(cited)-1].at)
-	if n > 0 && n <= maxStepsOfOneFault && len(cited) < maxSteps {
-		fault := h.citeFault(h.faults[0])
-		i := slices.IndexFunc(cited, func(c citation) bool { return c.at >= fault.at })
-		cited = slices.Insert(cited, i, fault)
+	if fault := h.faultBehind(subject, cited); fault != never && len(cited) < maxSteps {
+		i, _ := slices.BinarySearchFunc(cited, fault, func(c citation, m moment) int { return cmp.Compare(c.at, m) })
+		cited = slices.Insert(cited, i, h.citeFault(fault))
 	}
 
 	for _, c := range cited {
@@ -44,12 +40,13 @@ func (h *history) arrange(cited []citation) (list []steps.Citation) {
 }
 
 func newCitation(at moment, actor, text string) citation {
-	return citation{steps.Citation{Fact: steps.FactID(at + 1), Actor: actor, Text: text}, at}
+	return citation{Citation: steps.Citation{Fact: steps.FactID(at + 1), Actor: actor, Text: text}, at: at}
 }
 
-func (h *history) cite(at moment, request *steps.Request, text string) citation {
-	c := newCitation(at, request.Client, text)
-	c.Line = h.lineOf(request.Lines)
+func (h *history) cite(at moment, about *call, text string) citation {
+	c := newCitation(at, about.Client, text)
+	c.Line = h.lineOf(about.shownLines)
+	c.call = about
 	return c
 }
 
@@ -98,7 +95,7 @@ func (h *history) citeCall(c *call) citation {
 	default:
 		text += h.formatResult(c)
 	}
-	return h.cite(at, c.Request, text)
+	return h.cite(at, c, text)
 }
 
 func (h *history) formatRequest(c *call) string {
@@ -127,7 +124,8 @@ func (h *history) formatRequest(c *call) string {
 func (h *history) formatResult(c *call) string {
 	switch r := c.response.(type) {
 	case kv.RangeResponse:
-		if len(r.KVs) == 1 && r.Count == 1 && r.KVs[0].Key == c.Body.(kv.RangeRequest).Key {
+		read, _ := c.Body.(kv.RangeRequest)
+		if len(r.KVs) == 1 && r.Count == 1 && r.KVs[0].Key == read.Key {
 			return " → " + h.short(kv.Quote(r.KVs[0].Value))
 		}
 		if r.Count > 0 {
@@ -155,9 +153,9 @@ func (h *history) citeChange(x *change) citation {
 		c.IsFault = h.record.Facts[x.at].What.(steps.Expired).IsFault
 		return c
 	case x.at > x.by.returned:
-		return h.cite(x.at, x.by.Request, h.formatRequest(x.by)+" takes effect now")
+		return h.cite(x.at, x.by, h.formatRequest(x.by)+" takes effect now")
 	case !x.isWritten():
-		return h.cite(x.at, x.by.Request, "revokes the lease of "+h.key(x)).shownBy(x.by)
+		return h.cite(x.at, x.by, "revokes the lease of "+h.key(x)).shownBy(x.by)
 	}
 
 	// A slow response must not reorder the writes.
@@ -181,7 +179,7 @@ func (h *history) citeHolder(c *claim) citation {
 	if c.held == c.at {
 		return h.citeChange(c.change)
 	}
-	return h.cite(c.held, c.by.Request, h.key(c.change)+" is now the oldest key")
+	return h.cite(c.held, c.by, h.key(c.change)+" is now the oldest key")
 }
 
 func (h *history) citeTouch(at moment, client string) citation {
@@ -218,22 +216,7 @@ func (h *history) citeWatchEnd(w *watcher) citation {
 
 // citeEnd describes the state of a client when it was last known to be alive.
 func (h *history) citeEnd(x *client, text string) citation {
-	return citation{steps.Citation{Actor: x.name, Text: text}, x.lastAlive()}
-}
-
-// callSite matches the list of lines in the description of an aimed fault, which is too long for a table.
-var callSite = regexp.MustCompile(` \([^()]*\.go:\d+[^()]*\)`)
-
-func (h *history) citeFault(at moment) citation {
-	const maxFaultRunes = 90
-	f := h.record.Facts[at].What.(steps.Noted)
-	text := h.leases.NameIn(callSite.ReplaceAllString(f.Step.Title, ""))
-	c := newCitation(at, "fault", clip(text, maxFaultRunes))
-	c.IsFault = true
-	if f.Target != nil {
-		c.Line = h.lineOf(f.Target.Lines)
-	}
-	return c
+	return citation{Citation: steps.Citation{Actor: x.name, Text: text}, at: x.lastAlive()}
 }
 
 func (h *history) key(x *change) string { return h.short(kv.Quote(x.key())) }

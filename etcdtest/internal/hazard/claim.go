@@ -44,12 +44,16 @@ func (h *history) indexClaims() {
 	byLock := map[kv.Span][]*claim{}
 	// vacated is when the last of a lock's claims so far ends.
 	vacated := map[kv.Span]moment{}
+	indexes := map[*client]*claimIndex{}
 	for _, x := range h.changes {
 		if x.by == nil || !isClaim(x.by.Body, x.Event) {
 			continue
 		}
+		if indexes[x.by.client] == nil {
+			indexes[x.by.client] = newClaimIndex(x.by.client)
+		}
 
-		c := newClaim(x)
+		c := newClaim(x, indexes[x.by.client])
 		if held := max(c.at, vacated[c.lock]); held < c.lost() {
 			c.held = held
 		}
@@ -66,23 +70,80 @@ func (h *history) indexClaims() {
 	}
 }
 
-func newClaim(x *change) *claim {
-	c := &claim{change: x, loss: x, held: never, givenUp: never, acquisition: []*call{x.by}}
+// claimIndex holds the calls of one client that can continue or end a claim. Without it, each claim that's never
+// released would have to search all later calls.
+type claimIndex struct {
+	// acquisitions holds the attempts to create a claim, and the calls of recipes.
+	acquisitions map[sendingLine][]*call
+	revocations  map[kv.LeaseID][]*call
+	// keyDeletions holds the deletions of single keys, and rangeDeletions all others.
+	keyDeletions, rangeDeletions map[kv.Span][]*call
+}
+
+// sendingLine is a line of the program in one goroutine.
+type sendingLine struct {
+	goroutine int
+	source    string
+}
+
+func (c *call) sendingLine() sendingLine { return sendingLine{c.Goroutine, c.Source} }
+
+func newClaimIndex(x *client) *claimIndex {
+	index := &claimIndex{
+		map[sendingLine][]*call{}, map[kv.LeaseID][]*call{}, map[kv.Span][]*call{}, map[kv.Span][]*call{},
+	}
+	for _, c := range x.calls {
+		if c.Recipe != "" || c.attemptsClaim() {
+			index.acquisitions[c.sendingLine()] = append(index.acquisitions[c.sendingLine()], c)
+		}
+		for _, operation := range operationsOf(c.Body) {
+			switch r := operation.(type) {
+			case kv.LeaseRevokeRequest:
+				index.revocations[r.ID] = append(index.revocations[r.ID], c)
+			case kv.DeleteRangeRequest:
+				deletions := index.rangeDeletions
+				if r.End == "" {
+					deletions = index.keyDeletions
+				}
+				deletions[r.Span] = append(deletions[r.Span], c)
+			}
+		}
+	}
+	return index
+}
+
+// firstRelease returns when the client first tried to remove the key that put wrote, or never.
+func (index *claimIndex) firstRelease(put *change) moment {
+	first := never
+	consider := func(calls []*call) {
+		if later := sentAfter(calls, put.by.sent); len(later) > 0 {
+			first = min(first, later[0].sent)
+		}
+	}
+
+	consider(index.revocations[put.KV.Lease])
+	consider(index.keyDeletions[kv.Span{Key: put.key()}])
+	for span, calls := range index.rangeDeletions {
+		if span.Contains(put.key()) {
+			consider(calls)
+		}
+	}
+	return first
+}
+
+func newClaim(x *change, index *claimIndex) *claim {
+	c := &claim{change: x, loss: x, held: never, givenUp: index.firstRelease(x), acquisition: []*call{x.by}}
 	for c.loss != nil && c.loss.isPut() {
 		c.loss = c.loss.next
 	}
 
-	for _, next := range x.by.client.callsAfter(x.by.sent) {
-		isSameLine := next.isSameSender(x.by) && next.Source == x.by.Source
-		_, isTxn := next.Body.(kv.TxnRequest)
-		isAttempt := isSameLine && isTxn && next.attemptsClaim()
-		if next.releases(x) || (isAttempt && (next.sent > c.lost() || !next.names(x.key()))) {
-			c.givenUp = next.sent
+	for _, next := range sentAfter(index.acquisitions[x.by.sendingLine()], x.by.sent) {
+		isForAnotherKey := next.attemptsClaim() && (next.sent > c.lost() || !next.names(x.key()))
+		if isForAnotherKey || next.sent >= c.givenUp {
+			c.givenUp = min(c.givenUp, next.sent)
 			break
 		}
-		if isAttempt || (isSameLine && next.Recipe != "") {
-			c.acquisition = append(c.acquisition, next)
-		}
+		c.acquisition = append(c.acquisition, next)
 	}
 	c.lock = c.findLock()
 	return c

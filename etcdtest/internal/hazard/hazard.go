@@ -37,8 +37,10 @@ const maxHazards = 20
 // finding is a hazard that hasn't been put into words yet. Most never are, since only one per call site is kept.
 type finding struct {
 	kind, site string
-	strength   strength
-	describe   func() (headline string, cited []citation)
+	// subject is the client that the headline is about.
+	subject  *client
+	strength strength
+	describe func() (headline string, cited []citation)
 }
 
 type strength int
@@ -61,6 +63,11 @@ func Find(record steps.Record) []steps.Hazard {
 		rule()
 	}
 	return h.hazards(weak)
+}
+
+// AreAll reports whether found, the result of Find, proves that the run has no other hazards.
+func AreAll(found []steps.Hazard, record steps.Record) bool {
+	return !record.IsDropped && len(found) < maxHazards
 }
 
 // Warnings returns the hazards that deserve attention even in a run that passed.
@@ -107,7 +114,9 @@ func (h *history) hazards(minStrength strength) (list []steps.Hazard) {
 	h.leases = h.record.Leases()
 	for _, f := range findings[:min(len(findings), maxHazards)] {
 		headline, cited := f.describe()
-		list = append(list, steps.Hazard{Kind: f.kind, Site: f.site, Headline: headline, Steps: h.arrange(cited)})
+		list = append(list, steps.Hazard{
+			Kind: f.kind, Site: f.site, Headline: headline, Steps: h.arrange(f.subject, cited),
+		})
 	}
 	return list
 }

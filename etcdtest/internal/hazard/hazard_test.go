@@ -20,7 +20,7 @@ import (
 func takeOver(w *world) {
 	w.lock(1)
 	w.do(at(1, 11), kv.Get("n"))
-	w.Add(steps.Fault("c1 is suspended for 15s"))
+	w.fault("c1 is suspended for 15s", "c1")
 	w.expire()
 	w.lock(2)
 	w.do(at(2, 12), put("n", "3"))
@@ -103,6 +103,27 @@ var hazardous = map[string]func(*world){
 		w.do(at(2, 12), put("n", "1"))
 		w.do(at(1, 12), put("n", "1"))
 	},
+	"overwrite after faults that are over, or that hit others": func(w *world) {
+		w.fault("c1 is partitioned", "c1")
+		w.do(at(1, 11), kv.Get("other"))
+		w.loseResponse(at(1, 12), put("other", "1"))
+		w.do(at(1, 11), kv.Get("n"))
+		w.fault("c3 is partitioned", "c3")
+		w.fault("S1 crashes")
+		w.do(at(2, 12), put("n", "1"))
+		w.fault("c1 is partitioned again", "c1")
+		w.do(at(1, 12), put("n", "1"))
+	},
+	"overwrite after many faults": func(w *world) {
+		w.do(at(1, 11), kv.Get("n"))
+		for i := range 10 {
+			w.sleep(1)
+			w.fault(fmt.Sprint("c1 is suspended for time ", i+1), "c1")
+			w.fault("c1 is partitioned", "c1")
+		}
+		w.do(at(2, 12), put("n", "1"))
+		w.do(at(1, 12), put("n", "1"))
+	},
 	"overwrite through a wrapper, with control characters": func(w *world) {
 		wrapped := func(from steps.Origin) steps.Origin {
 			from.Lines = append([]steps.Line{{File: "/src/do.go", Number: 5}}, from.Lines...)
@@ -155,9 +176,14 @@ var hazardous = map[string]func(*world){
 		w.do(at(1, 12), put("n", "2"))
 	},
 	"repeated-write in an STM": func(w *world) {
-		w.loseResponse(in(steps.STM, steps.Origin{Client: "c1", Goroutine: 7}), ifMissing(put("n", "1")))
-		w.do(in(steps.STM, at(1, 11)), kv.TxnRequest{Success: []kv.Request{kv.Get("n")}})
-		w.do(in(steps.STM, steps.Origin{Client: "c1", Goroutine: 1}), kv.TxnRequest{Success: []kv.Request{put("n", "2")}})
+		read := func(goroutine int) (commit steps.Origin) {
+			from := in(steps.STM, at(1, 11))
+			from.Goroutine = goroutine
+			w.do(from, kv.TxnRequest{Success: []kv.Request{kv.Get("n")}})
+			return in(steps.STM, steps.Origin{Client: "c1", Goroutine: goroutine})
+		}
+		w.loseResponse(read(7), ifMissing(put("n", "1")))
+		w.do(read(8), kv.TxnRequest{Success: []kv.Request{put("n", "2")}})
 	},
 	"expired-key": func(w *world) {
 		loseRegistration(w)
@@ -352,5 +378,23 @@ func TestLongRunsAreNotAnalyzed(t *testing.T) {
 		if text := w.Steps().String(); !strings.Contains(text, "config/a = 1, mod revision 2") {
 			t.Errorf("%v: the last step is missing from:\n%s", size, text)
 		}
+	}
+}
+
+// Every passing run with a lock is analyzed, so twice as many locks must not take four times the work.
+func TestUnreleasedClaimsTakeLinearWork(t *testing.T) {
+	allocations := func(claims int) float64 {
+		w := newWorld()
+		w.grant(1)
+		for i := range claims {
+			from := at(1, 10)
+			from.Goroutine = 100 + i
+			w.do(from, claim(fmt.Sprint("job/", i), 1))
+			w.do(from, kv.Delete(fmt.Sprint("queue/", i)))
+		}
+		return testing.AllocsPerRun(1, func() { hazard.Warnings(w.Record()) })
+	}
+	if few, many := allocations(500), allocations(1000); many > 2.2*few {
+		t.Errorf("500 claims take %v allocations, and 1,000 take %v", few, many)
 	}
 }

@@ -24,18 +24,23 @@ const never moment = math.MaxInt
 
 // history indexes the facts of a run. All its lists are in the order of time.
 type history struct {
-	record   steps.Record
-	clients  map[string]*client
-	calls    []*call
-	changes  []*change
-	byKey    map[string][]*change
-	watchers []*watcher
-	claims   []*claim
-	touches  []moment
-	faults   []moment
-	ttls     map[kv.LeaseID]time.Duration
+	record    steps.Record
+	clients   map[string]*client
+	calls     []*call
+	byRequest map[*steps.Request]*call
+	changes   []*change
+	byKey     map[string][]*change
+	watchers  []*watcher
+	claims    []*claim
+	touches   []moment
+	faults    []moment
+	ttls      map[kv.LeaseID]time.Duration
 	// renewals holds the attempts to renew each lease.
 	renewals map[kv.LeaseID][]*call
+	// expiries holds the moment at which each lease expired.
+	expiries map[kv.LeaseID]moment
+	// stmLines holds the lines of the latest read in each goroutine of an STM.
+	stmLines map[int][]steps.Line
 
 	findings     []finding
 	findingIndex map[[2]string]int
@@ -68,6 +73,10 @@ type call struct {
 	*steps.Request
 	client                  *client
 	sent, applied, returned moment
+	// fault is the first one that hit the request or its response, or never.
+	fault moment
+	// shownLines are the request's lines, or the closest that the program has.
+	shownLines []steps.Line
 	// response is that of the store if the client didn't receive one.
 	response kv.Response
 	err      error
@@ -98,24 +107,25 @@ func newHistory(record steps.Record) *history {
 	h := &history{
 		record: record, clients: map[string]*client{}, byKey: map[string][]*change{},
 		ttls: map[kv.LeaseID]time.Duration{}, renewals: map[kv.LeaseID][]*call{}, findingIndex: map[[2]string]int{},
+		expiries: map[kv.LeaseID]moment{}, stmLines: map[int][]steps.Line{}, byRequest: map[*steps.Request]*call{},
 	}
-	calls := map[*steps.Request]*call{}
 	watchers := map[*steps.Watch]*watcher{}
 	for i, fact := range record.Facts {
 		at := moment(i)
 		switch f := fact.What.(type) {
 		case steps.Sent:
-			calls[f.Request] = h.addCall(f.Request, at)
+			h.byRequest[f.Request] = h.addCall(f.Request, at)
 		case steps.Applied:
-			if calls[f.Request] == nil { // the member couldn't tell which call this was
-				calls[f.Request] = h.addCall(f.Request, at)
+			if h.byRequest[f.Request] == nil { // the member couldn't tell which call this was
+				h.byRequest[f.Request] = h.addCall(f.Request, at)
 			}
-			h.apply(calls[f.Request], f, at)
+			h.apply(h.byRequest[f.Request], f, at)
 		case steps.Returned:
-			calls[f.Request].end(f.Response, f.Err, at)
+			h.byRequest[f.Request].end(f.Response, f.Err, at)
 		case steps.Opened:
-			calls[f.Request].end(nil, nil, at)
+			h.byRequest[f.Request].end(nil, nil, at)
 		case steps.Expired:
+			h.expiries[f.Lease] = at
 			h.addChanges(f.Events, nil, at)
 		case steps.WatchRequested:
 			watchers[f.Watch] = h.addWatcher(f.Watch, at)
@@ -128,9 +138,7 @@ func newHistory(record steps.Record) *history {
 		case steps.Closed:
 			h.client(f.Client).closed = at
 		case steps.Noted:
-			if f.Step.IsFault {
-				h.faults = append(h.faults, at)
-			}
+			h.addFault(f, h.byRequest[f.Target], at)
 		}
 	}
 	h.indexClaims()
@@ -153,14 +161,36 @@ func (h *history) sender(from *steps.Origin, now moment) *client {
 }
 
 func (h *history) addCall(request *steps.Request, at moment) *call {
-	c := &call{Request: request, client: h.sender(&request.Origin, at), sent: at, applied: never, returned: never}
+	c := &call{
+		Request: request, client: h.sender(&request.Origin, at), shownLines: request.Lines,
+		sent: at, applied: never, returned: never, fault: never,
+	}
 	if renewal, ok := c.Body.(kv.LeaseKeepAliveRequest); ok {
 		h.renewals[renewal.ID] = append(h.renewals[renewal.ID], c)
 	} else {
 		h.calls = append(h.calls, c)
 		c.client.calls = append(c.client.calls, c)
 	}
+
+	// An STM commits from a goroutine of its own, in which only the reads pass through the program's code.
+	if c.Recipe == steps.STM && c.Lines != nil {
+		h.stmLines[c.Goroutine] = c.Lines
+	} else if c.Recipe == steps.STM {
+		c.shownLines = h.stmLines[c.Goroutine]
+	}
 	return c
+}
+
+// addFault ignores other events. target may be nil.
+func (h *history) addFault(f steps.Noted, target *call, at moment) {
+	if !f.Step.IsFault {
+		return
+	}
+
+	h.faults = append(h.faults, at)
+	if target != nil {
+		target.fault = min(target.fault, at)
+	}
 }
 
 func (h *history) apply(c *call, f steps.Applied, at moment) {
@@ -209,6 +239,10 @@ func (h *history) addWatcher(watch *steps.Watch, at moment) *watcher {
 }
 
 func (w *watcher) receive(f steps.WatchResponded, at moment) {
+	if w == nil {
+		return
+	}
+
 	switch r := f.Response; {
 	case r.Canceled:
 		w.ended = at
@@ -229,6 +263,10 @@ func (w *watcher) receive(f steps.WatchResponded, at moment) {
 }
 
 func (w *watcher) end(err error, at moment) {
+	if w == nil {
+		return
+	}
+
 	w.ended = at
 	if err != nil && status.Code(err) != codes.Canceled && !errors.Is(err, context.Canceled) {
 		w.problem = steps.FormatError(err)
@@ -258,8 +296,10 @@ func (x *client) lastAlive() moment {
 func (x *client) isProgram() bool { return x.name != steps.Reliable && x.name != steps.Operator }
 
 // callsAfter returns the calls that the client sent after m.
-func (x *client) callsAfter(m moment) []*call {
-	return x.calls[sort.Search(len(x.calls), func(i int) bool { return x.calls[i].sent > m }):]
+func (x *client) callsAfter(m moment) []*call { return sentAfter(x.calls, m) }
+
+func sentAfter(calls []*call, m moment) []*call {
+	return calls[sort.Search(len(calls), func(i int) bool { return calls[i].sent > m }):]
 }
 
 // callsBefore returns the calls that the client sent before m.

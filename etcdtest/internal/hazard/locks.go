@@ -72,7 +72,7 @@ func (h *history) judgeUnfencedWrite(x *change, c *claim, use siteUse) {
 			hasConflict && !replaced.by.isSameSender(s.by)
 	})
 
-	f := finding{kind: unfencedWrite, site: c.site() + "\n" + x.site()}
+	f := finding{kind: unfencedWrite, site: c.site() + "\n" + x.site(), subject: x.by.client}
 	switch {
 	case hasConflict && (isGuarded || hasTakenLock) && x.differsFrom(replaced) && !mayHoldAgain:
 		f.strength = alarming
@@ -120,7 +120,8 @@ func (h *history) findStaleTouches() {
 		}
 
 		if c := h.claimForToken(touch); c != nil && c.lost() < at {
-			h.add(finding{staleTouch, c.site() + "\n" + touch.Source, ordinary, func() (string, []citation) {
+			site := c.site() + "\n" + touch.Source
+			h.add(finding{staleTouch, site, c.by.client, ordinary, func() (string, []citation) {
 				rivalName := "?"
 				if other := h.claimForToken(h.touchAt(rival)); other != nil {
 					rivalName = other.by.Client
@@ -174,12 +175,12 @@ func (h *history) findCampaignsWithoutKey() {
 			continue
 		}
 
-		h.add(finding{campaignWithoutKey, c.site(), ordinary, func() (string, []citation) {
+		h.add(finding{campaignWithoutKey, c.site(), c.by.client, ordinary, func() (string, []citation) {
 			return fmt.Sprintf("%s's Election.Campaign succeeded after its key %s was gone.",
 					c.by.Client, h.key(c.change)),
 				[]citation{
 					h.citeChange(c.change), h.citeChange(c.loss),
-					h.cite(last.returned, last.Request, "Election.Campaign finds no older key and returns"),
+					h.cite(last.returned, last, "Election.Campaign finds no older key and returns"),
 				}
 		}})
 	}
@@ -202,7 +203,7 @@ func (h *history) findOrphanedKeys() {
 			continue
 		}
 
-		f := finding{kind: orphanedKey, site: c.site(), strength: ordinary}
+		f := finding{kind: orphanedKey, site: c.site(), subject: c.by.client, strength: ordinary}
 		isOld := h.between(failed.returned, renewal.returned) > max(h.ttls[c.KV.Lease], minOrphanAge)
 		if isOld && !c.isSeenAfter(failed.returned) {
 			f.strength = alarming
@@ -219,7 +220,7 @@ func (h *history) findOrphanedKeys() {
 					c.by.Client, attempt, h.key(c.change)),
 				[]citation{
 					h.citeChange(c.change), h.citeCall(failed),
-					h.cite(renewal.returned, renewal.Request, "renews the lease; "+h.key(c.change)+" still exists"),
+					h.cite(renewal.returned, renewal, "renews the lease; "+h.key(c.change)+" still exists"),
 				}
 		}
 		h.add(f)
@@ -313,7 +314,7 @@ func (h *history) findExpiredKeys() {
 			continue
 		}
 
-		h.add(finding{expiredKey, put.site(), ordinary, func() (string, []citation) {
+		h.add(finding{expiredKey, put.site(), owner, ordinary, func() (string, []citation) {
 			cited := []citation{
 				h.citeChange(put), h.citeChange(x), h.citeEnd(owner, "is still running; "+h.key(x)+" doesn't exist"),
 			}

@@ -148,7 +148,7 @@ func (h *history) explainGap(x *change, previous, next *watcher) {
 		return // the client never knew the key, or it watches first and is about to read
 	}
 
-	f := finding{kind: watchGap, site: next.site(), strength: ordinary}
+	f := finding{kind: watchGap, site: next.site(), subject: next.client, strength: ordinary}
 	for later := x.next; later != nil && f.strength != weak; later = later.next {
 		if _, hasEvent := next.client.events[later.version()]; hasEvent {
 			f.strength = weak
@@ -189,7 +189,7 @@ func (h *history) explainEndedWatch(s *subscription, x *change, last *watcher) {
 		return
 	}
 
-	h.add(finding{deadWatch, last.site(), ordinary, func() (string, []citation) {
+	h.add(finding{deadWatch, last.site(), s.client, ordinary, func() (string, []citation) {
 		outcome := "its watch ended with an error and wasn't replaced"
 		cited := []citation{h.citeWatch(s.watchers[0]), h.citeWatchEnd(first), h.citeChange(x)}
 		if first != last {
@@ -213,7 +213,7 @@ func (h *history) explainSilentWatch(x *change, w *watcher) {
 		return
 	}
 
-	h.add(finding{deadWatch, w.site(), weak, func() (string, []citation) {
+	h.add(finding{deadWatch, w.site(), w.client, weak, func() (string, []citation) {
 		last := h.citeEnd(w.client, "has received no event for that change")
 		last.at = end
 		return fmt.Sprintf("%s never saw the change to %s at revision %d: its watch stayed open but silent for %.0fs.",

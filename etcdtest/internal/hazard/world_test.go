@@ -154,3 +154,7 @@ func (w *world) close(client int, streams ...*steps.Stream) {
 func (w *world) touch(client int, token kv.Revision, isFenced bool) {
 	w.Note(steps.Touched{Origin: at(client, 20), Resource: "ledger", Token: int64(token), IsFenced: isFenced})
 }
+
+func (w *world) fault(title string, victims ...string) {
+	w.Note(steps.Noted{Step: steps.Fault(title), Victims: victims})
+}

@@ -16,7 +16,7 @@ func (h *history) findLateWrites() {
 		}
 
 		if newer := x.undoneCall(); newer != nil {
-			h.add(finding{lateWrite, x.site(), ordinary, func() (string, []citation) {
+			h.add(finding{lateWrite, x.site(), x.by.client, ordinary, func() (string, []citation) {
 				const format = "%s's write to %s took effect after it had returned an error, undoing a newer write."
 				return fmt.Sprintf(format, x.by.Client, h.key(x)),
 					[]citation{h.citeCall(x.by), h.citeCall(newer), h.citeChange(x)}
@@ -75,7 +75,7 @@ func (h *history) findOverwrites() {
 			continue
 		}
 
-		h.add(finding{overwrite, read.Source + "\n" + x.site(), ordinary, func() (string, []citation) {
+		h.add(finding{overwrite, read.Source + "\n" + x.site(), x.by.client, ordinary, func() (string, []citation) {
 			rival := other.by.Client
 			if other.by.client == x.by.client {
 				rival = "another goroutine"
@@ -105,7 +105,7 @@ func (h *history) findRepeatedWrites() {
 		if format == "" {
 			continue
 		}
-		h.add(finding{repeatedWrite, x.site(), ordinary, func() (string, []citation) {
+		h.add(finding{repeatedWrite, x.site(), x.by.client, ordinary, func() (string, []citation) {
 			list := []citation{h.citeCall(x.by), h.citeChange(x), h.citeCall(retry)}
 			if cited != nil {
 				list = append(list, h.citeCall(cited))

@@ -13,6 +13,8 @@ import (
 type Record struct {
 	Facts []Fact
 	End   time.Duration
+	// IsDropped is set if Facts is empty because the run outgrew the Recorder's limits.
+	IsDropped bool
 }
 
 // Fact is one thing that happened, with its time on the cluster's clock.
@@ -130,10 +132,12 @@ type (
 	// Closed means that a client was closed or its process crashed. It isn't recorded for clients in other processes.
 	Closed struct{ Client string }
 
-	// Noted is a fault or another event that only matters to the reader. Target is the request that it hit, or nil.
+	// Noted is a fault or another event that only matters to the reader.
 	Noted struct {
-		Step   Step
-		Target *Request
+		Step Step
+		// Target is the request that a fault hit, or nil. Victims are the clients that it hit as a whole.
+		Target  *Request
+		Victims []string
 	}
 )
 

@@ -107,6 +107,7 @@ func (r *Recorder) note(what Content) {
 		r.record.Facts = append(r.record.Facts, f)
 	} else {
 		r.record.Facts = nil
+		r.record.IsDropped = true
 	}
 
 	if hasStep := r.narrator.tell(FactID(r.numFacts), f); hasStep && r.inspectAfter > 0 {
@@ -131,7 +132,7 @@ func (r *Recorder) Record() Record {
 func (r *Recorder) Steps(hazards ...Hazard) List {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if len(hazards) == 0 || r.record.Facts == nil {
+	if len(hazards) == 0 || r.record.IsDropped {
 		return r.narrator.steps()
 	}
 
@@ -206,7 +207,7 @@ func (c *Call) SetStale() { c.update(func(*Recorder) { c.isStale = true }) }
 
 // AddFault records a fault that hits the request or its response.
 func (c *Call) AddFault(title string) {
-	c.update(func(r *Recorder) { r.note(Noted{Fault(title), c.request}) })
+	c.update(func(r *Recorder) { r.note(Noted{Step: Fault(title), Target: c.request}) })
 }
 
 // Apply records that the store has executed a write, with the events of its revision, if it has made one.
