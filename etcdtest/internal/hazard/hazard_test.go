@@ -59,6 +59,17 @@ func abandonLock(w *world) {
 	w.loseResponse(in("Mutex.Lock", at(1, 10)), enqueue(1))
 }
 
+// reacquire lets another goroutine of c1 take the lock back from c2, with a new lease.
+func reacquire(w *world, line int) steps.Origin {
+	w.do(at(2, 13), kv.Delete(keyOf(2)))
+	w.grant(3)
+	from := at(1, line)
+	from.Goroutine = 9
+	w.do(in("Mutex.Lock", from), enqueue(3))
+	from.Site = at(1, 12).Site
+	return from
+}
+
 // Each of these runs begins with the kind of its first hazard, and says "warning" if it deserves one.
 var hazardous = map[string]func(*world){
 	"unfenced-write, warning": func(w *world) {
@@ -80,6 +91,16 @@ var hazardous = map[string]func(*world){
 		w.expire()
 		w.do(at(2, 10), claim("lock", 2))
 		w.do(at(1, 13), kv.Delete("lock"))
+	},
+	"unfenced-write of an old read, although the lock is held again, warning": func(w *world) {
+		takeOver(w)
+		reacquire(w, 18)
+		w.do(at(1, 12), put("n", "1"))
+	},
+	"unfenced-write by a worker that shares its client, warning": func(w *world) {
+		takeOver(w)
+		w.do(reacquire(w, 10), put("m", "2"))
+		w.do(at(1, 12), put("m", "1"))
 	},
 	"late-write": func(w *world) {
 		arrive := w.delay(at(1, 60), put("job", "running"))
@@ -143,6 +164,12 @@ var hazardous = map[string]func(*world){
 		w.lock(2)
 		w.renew(3)
 	},
+	"orphaned-key in the queue, warning": func(w *world) {
+		w.lock(2)
+		w.lock(1)
+		w.loseResponse(in("Mutex.Lock", at(1, 10)), oldest)
+		w.renew(30)
+	},
 	"watch-gap": func(w *world) {
 		missChange(w)
 		w.watch(at(1, 31), 0)
@@ -161,6 +188,11 @@ var hazardous = map[string]func(*world){
 		w.sleep(30)
 		w.watch(at(1, 31), 2).Receive(watch.Response{Canceled: true, CompactRevision: 3})
 	},
+	"dead-watch whose successor filters the change out": func(w *world) {
+		loseWatch(w)
+		w.NewStream(false).Create(at(1, 32), watch.CreateRequest{Span: config.Span, NoPut: true})
+		w.sleep(30)
+	},
 	"dead-watch that stays silent": func(w *world) {
 		w.watch(at(1, 31), 0)
 		w.do(at(2, 40), put("config/a", "1"))
@@ -174,6 +206,15 @@ var hazardous = map[string]func(*world){
 		w.loseResponse(at(1, 12), put("n", "1"))
 		w.do(at(1, 11), kv.Get("n"))
 		w.do(at(1, 12), put("n", "2"))
+	},
+	"repeated-write that confirms a claim before another error": func(w *world) {
+		w.grant(1)
+		attempt := claim("leader", 1)
+		attempt.Failure = []kv.Request{kv.Get("leader")}
+		w.loseResponse(at(1, 10), attempt)
+		w.do(at(1, 10), attempt)
+		w.loseResponse(at(1, 10), attempt)
+		w.renew(30)
 	},
 	"repeated-write in an STM": func(w *world) {
 		read := func(goroutine int) (commit steps.Origin) {
@@ -199,9 +240,24 @@ var harmless = map[string]func(*world){
 		w.loseResponse(at(1, 10), claim("leader", 1))
 		w.renew(30)
 	},
+	"a holder's repeated Lock fails": func(w *world) {
+		w.lock(1)
+		w.loseResponse(in("Mutex.Lock", at(1, 10)), enqueue(1))
+		w.renew(30)
+	},
+	"a second watch while the first is about to deliver": func(w *world) {
+		missChange(w)
+		w.NewStream(false).Create(at(1, 32), watch.CreateRequest{Span: config.Span, Start: 2, NoDelete: true})
+		w.watch(at(1, 31), 0)
+	},
 	"a fenced write": func(w *world) {
 		takeOver(w)
 		w.do(at(1, 12), ifMissing(put("other", "1")))
+	},
+	"a lock that was reacquired in the background": func(w *world) {
+		takeOver(w)
+		w.do(reacquire(w, 18), put("m", "2"))
+		w.do(at(1, 12), put("m", "1"))
 	},
 	"a line that only runs after the loss": func(w *world) {
 		takeOver(w)

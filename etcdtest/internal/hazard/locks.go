@@ -66,15 +66,12 @@ func (h *history) judgeUnfencedWrite(x *change, c *claim, use siteUse) {
 		isByHolder(replaced)
 	isGuarded := use.lastUnderLock > 0 && !use.isUnguarded
 	hasTakenLock := x.key() == c.key()
-	// Another goroutine might have reacquired the lock on the writer's behalf.
-	mayHoldAgain := slices.ContainsFunc(c.successors, func(s *claim) bool {
-		return s.by.client == x.by.client && s.held < x.by.sent && s.lost() >= x.at && s.isConfirmed() &&
-			hasConflict && !replaced.by.isSameSender(s.by)
-	})
 
 	f := finding{kind: unfencedWrite, site: c.site() + "\n" + x.site(), subject: x.by.client}
 	switch {
-	case hasConflict && (isGuarded || hasTakenLock) && x.differsFrom(replaced) && !mayHoldAgain:
+	case hasConflict && x.mayRelyOnSuccessor(c):
+		return
+	case hasConflict && (isGuarded || hasTakenLock) && x.differsFrom(replaced):
 		f.strength = alarming
 	case hasConflict && !use.isUnguarded:
 		f.strength = ordinary
@@ -103,6 +100,21 @@ func (h *history) judgeUnfencedWrite(x *change, c *claim, use siteUse) {
 		return fmt.Sprintf(format, x.by.Client, x.verb(), h.key(x), h.key(c.change)), cited
 	}
 	h.add(f)
+}
+
+// mayRelyOnSuccessor reports whether another goroutine might have reacquired the lock on behalf of the sender of x,
+// which had lost c. x must have replaced a write.
+func (x *change) mayRelyOnSuccessor(c *claim) bool {
+	if read := lastRead(x); read != nil && read.revision() < x.prev.revision() {
+		return false // holding the lock again doesn't make an old read current
+	}
+
+	return slices.ContainsFunc(c.successors, func(s *claim) bool {
+		isHeld := s.held < x.by.sent && s.givenUp > x.by.sent && s.lost() >= x.at && s.isConfirmed()
+		// Workers that share a client take the lock from the same line, each for its own writes.
+		isRival := s.by.Source == c.by.Source && x.prev.by.isSameSender(s.by)
+		return s.by.client == x.by.client && isHeld && !isRival
+	})
 }
 
 // findStaleTouches finds calls of Lock.Touch with an outdated token whose key was gone.
@@ -231,8 +243,7 @@ func (h *history) findOrphanedKeys() {
 // the key or lost it. The call is nil if the acquisition succeeded, or if the client looked at the key again.
 func (c *claim) failedAttempt() (last *call, until moment) {
 	last = c.acquisition[len(c.acquisition)-1]
-	// Outside a recipe, one confirmed attempt is enough for the client to know that it has the key.
-	if last.err == nil || (c.by.Recipe == "" && c.by.hasSucceeded()) {
+	if last.err == nil || c.wasAcquired() {
 		return nil, never
 	}
 
@@ -250,6 +261,21 @@ func (c *claim) failedAttempt() (last *call, until moment) {
 		}
 	}
 	return last, c.lost()
+}
+
+// wasAcquired reports whether an attempt told the client that it has the key, even if a later attempt failed.
+func (c *claim) wasAcquired() bool {
+	if c.by.Recipe == "" {
+		return c.isConfirmed()
+	}
+
+	// A recipe has returned the lock if its last request before the next attempt found no older key.
+	for i, next := range c.acquisition[1:] {
+		if last := c.acquisition[i]; next.attemptsClaim() && last.hasSucceeded() && last.returned > c.held {
+			return true
+		}
+	}
+	return false
 }
 
 // lastRenewal returns the last successful renewal of a lease before m, or nil.

@@ -29,7 +29,7 @@ func (h *history) findMissedChanges() {
 		for _, x := range slices.Backward(h.changesIn(s.watchers[0].Create.Span)) {
 			_, hasEvent := s.client.events[x.version()]
 			isOwn := x.by != nil && x.by.client == s.client
-			if hasEvent || isOwn || !s.wants(x) || readRevisions[s.client].includes(x) {
+			if hasEvent || isOwn || !s.watchers[0].wants(x) || readRevisions[s.client].includes(x) {
 				continue
 			}
 
@@ -67,12 +67,10 @@ func (h *history) changesIn(span kv.Span) []*change {
 	return slices.DeleteFunc(slices.Clone(h.changes), func(x *change) bool { return !span.Contains(x.key()) })
 }
 
-// wants reports whether x passes the filters of the subscription.
-func (s *subscription) wants(x *change) bool {
-	if x.isPut() {
-		return !s.watchers[0].Create.NoPut
-	}
-	return !s.watchers[0].Create.NoDelete
+// wants reports whether x matches the keys and the filters of the watcher.
+func (w *watcher) wants(x *change) bool {
+	isFiltered := (x.isPut() && w.Create.NoPut) || (!x.isPut() && w.Create.NoDelete)
+	return w.Create.Contains(x.key()) && !isFiltered
 }
 
 // readIndex holds the highest revision at which a client has read each key and range.
@@ -147,6 +145,12 @@ func (h *history) explainGap(x *change, previous, next *watcher) {
 	if (read == nil && previous == nil) || next.client.isRecovering(x.key(), next.requested) {
 		return // the client never knew the key, or it watches first and is about to read
 	}
+	mayDeliver := func(w *watcher) bool {
+		return w.wants(x) && w.start != 0 && w.start <= x.revision() && w.ended == never
+	}
+	if slices.ContainsFunc(next.client.watchers, mayDeliver) { // with other keys or filters
+		return
+	}
 
 	f := finding{kind: watchGap, site: next.site(), subject: next.client, strength: ordinary}
 	for later := x.next; later != nil && f.strength != weak; later = later.next {
@@ -178,7 +182,7 @@ func (h *history) explainEndedWatch(s *subscription, x *change, last *watcher) {
 		first = w
 	}
 
-	isReplacement := func(w *watcher) bool { return w.requested > last.requested && w.Create.Contains(x.key()) }
+	isReplacement := func(w *watcher) bool { return w.requested > last.requested && w.wants(x) }
 	isFromRecipe := func(c *call) bool { return c.Recipe != "" && c.Source != "" && c.Source == last.source() }
 	switch client := s.client; {
 	case h.between(max(x.at, first.ended), client.lastAlive()) < patience:
