@@ -149,9 +149,7 @@ func (h *history) formatResult(c *call) string {
 func (h *history) citeChange(x *change) citation {
 	switch {
 	case x.by == nil:
-		c := newCitation(x.at, "etcd", h.key(x)+" expires")
-		c.IsFault = h.record.Facts[x.at].What.(steps.Expired).IsFault
-		return c
+		return h.citeExpiry(x.at, h.key(x))
 	case x.at > x.by.returned:
 		return h.cite(x.at, x.by, h.formatRequest(x.by)+" takes effect now")
 	case !x.isWritten():
@@ -163,6 +161,12 @@ func (h *history) citeChange(x *change) citation {
 	if x.by.err == nil {
 		c.at = x.at
 	}
+	return c
+}
+
+func (h *history) citeExpiry(at moment, what string) citation {
+	c := newCitation(at, "etcd", what+" expires")
+	c.IsFault = h.record.Facts[at].What.(steps.Expired).IsFault
 	return c
 }
 

@@ -58,7 +58,8 @@ func Find(record steps.Record) []steps.Hazard {
 	h := newHistory(record)
 	for _, rule := range []func(){
 		h.findUnfencedWrites, h.findLateWrites, h.findCampaignsWithoutKey, h.findStaleTouches, h.findOverwrites,
-		h.findOrphanedKeys, h.findMissedChanges, h.findRepeatedWrites, h.findExpiredKeys,
+		h.findOrphanedKeys, h.findMissedChanges, h.findRepeatedWrites, h.findCopiesUnderNewKey, h.findExpiredKeys,
+		h.findPutsWithExpiredLease,
 	} {
 		rule()
 	}

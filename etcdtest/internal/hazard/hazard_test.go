@@ -59,6 +59,24 @@ func abandonLock(w *world) {
 	w.loseResponse(in("Mutex.Lock", at(1, 10)), enqueue(1))
 }
 
+// enqueueTwice loses the response to the first of three puts, each of which has its own key.
+func enqueueTwice(w *world, values ...string) {
+	w.loseResponse(at(1, 80), put("queue/1", values[0]))
+	w.do(at(1, 80), put("queue/2", values[1]))
+	w.do(at(1, 80), put("queue/3", values[2]))
+}
+
+// putWithExpiredLease tries to register c1 every five seconds.
+func putWithExpiredLease(w *world, attempts int) {
+	w.grant(1)
+	w.fault("c1 is suspended for 15s", "c1")
+	w.expire()
+	for range attempts {
+		w.sleep(5)
+		w.Begin(at(1, 50), kv.PutRequest{Key: "nodes/1", Value: "up", Lease: leaseOf(1)}).End(nil, kv.ErrLeaseNotFound)
+	}
+}
+
 // reacquire lets another goroutine of c1 take the lock back from c2, with a new lease.
 func reacquire(w *world, line int) steps.Origin {
 	w.do(at(2, 13), kv.Delete(keyOf(2)))
@@ -226,6 +244,8 @@ var hazardous = map[string]func(*world){
 		w.loseResponse(read(7), ifMissing(put("n", "1")))
 		w.do(read(8), kv.TxnRequest{Success: []kv.Request{put("n", "2")}})
 	},
+	"repeated-write under a new key":                 func(w *world) { enqueueTwice(w, "a", "a", "b") },
+	"expired-key that is put with the expired lease": func(w *world) { putWithExpiredLease(w, 4) },
 	"expired-key": func(w *world) {
 		loseRegistration(w)
 		w.sleep(30)
@@ -336,6 +356,25 @@ var harmless = map[string]func(*world){
 	"an idempotent retry": func(w *world) {
 		w.loseResponse(at(1, 60), put("job", "running"))
 		w.do(at(1, 60), put("job", "running"))
+	},
+	"a producer that skips a job after an error": func(w *world) { enqueueTwice(w, "a", "b", "c") },
+	"keys that all have the same value":          func(w *world) { enqueueTwice(w, "up", "up", "up") },
+	"a value that other keys have too": func(w *world) {
+		enqueueTwice(w, "up", "up", "down")
+		w.do(at(1, 80), put("queue/4", "up"))
+	},
+	"a producer that deletes its first attempt": func(w *world) {
+		enqueueTwice(w, "a", "a", "b")
+		w.do(at(1, 81), kv.Delete("queue/1"))
+	},
+	"a quick retry with an expired lease": func(w *world) {
+		putWithExpiredLease(w, 2)
+		w.sleep(30)
+	},
+	"a new lease after many retries": func(w *world) {
+		putWithExpiredLease(w, 4)
+		w.grant(3)
+		w.do(at(1, 50), kv.PutRequest{Key: "nodes/3", Value: "up", Lease: leaseOf(3)})
 	},
 	"a key that is put again": func(w *world) {
 		loseRegistration(w)

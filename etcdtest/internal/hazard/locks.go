@@ -2,7 +2,6 @@ package hazard
 
 import (
 	"fmt"
-	"path"
 	"slices"
 	"time"
 
@@ -305,55 +304,4 @@ func (h *history) isContended(c *claim) bool {
 	return len(c.successors) > 0 || slices.ContainsFunc(h.calls, func(other *call) bool {
 		return other.sent > c.at && other.isRefused() && other.names(c.key())
 	})
-}
-
-// findExpiredKeys finds keys that expired although their client was renewing them, and that it didn't replace.
-func (h *history) findExpiredKeys() {
-	for _, x := range h.changes {
-		put := x.prev
-		if x.by != nil || x.next != nil || !put.isWritten() || put.by.Recipe != "" {
-			continue
-		}
-		owner := put.by.client
-		if !owner.isProgram() || len(h.renewals[put.KV.Lease]) == 0 || h.between(x.at, owner.lastAlive()) < patience {
-			continue
-		}
-
-		if slices.ContainsFunc(owner.claims, func(c *claim) bool { return c.loss == x && len(c.successors) > 0 }) {
-			continue // a lost lock isn't meant to be put again
-		}
-
-		var failedAttempt *call
-		isSettled := false
-		for _, next := range owner.callsAfter(put.by.sent) {
-			isSameLine := next.Source != "" && next.Source == put.by.Source
-			isAttempt := next.sent > x.at && (next.writes(x.key()) || isSameLine)
-			isReplacement := slices.ContainsFunc(next.changes, func(y *change) bool { return y.replaces(put) })
-			isGivenUp := next.sent < x.at && next.releases(put)
-			if isSettled = isGivenUp || isReplacement || (isAttempt && next.err == nil); isSettled {
-				break
-			} else if isAttempt {
-				failedAttempt = next
-			}
-		}
-		if isSettled {
-			continue
-		}
-
-		h.add(finding{expiredKey, put.site(), owner, ordinary, func() (string, []citation) {
-			cited := []citation{
-				h.citeChange(put), h.citeChange(x), h.citeEnd(owner, "is still running; "+h.key(x)+" doesn't exist"),
-			}
-			if failedAttempt != nil {
-				cited = append(cited, h.citeCall(failedAttempt))
-			}
-			const format = "%s's key %s expired with its lease and was never put again."
-			return fmt.Sprintf(format, owner.name, h.key(x)), cited
-		}})
-	}
-}
-
-// replaces reports whether x puts a key next to that of old under another lease, as a new registration would.
-func (x *change) replaces(old *change) bool {
-	return x.isPut() && x.KV.Lease != 0 && x.KV.Lease != old.KV.Lease && path.Dir(x.key()) == path.Dir(old.key())
 }

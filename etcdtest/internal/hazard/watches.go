@@ -220,9 +220,13 @@ func (h *history) explainSilentWatch(x *change, w *watcher) {
 	h.add(finding{deadWatch, w.site(), w.client, weak, func() (string, []citation) {
 		last := h.citeEnd(w.client, "has received no event for that change")
 		last.at = end
+		opening := h.citeWatch(w)
+		if !w.RequiresLeader {
+			opening.Text += ", without requiring a leader"
+		}
 		return fmt.Sprintf("%s never saw the change to %s at revision %d: its watch stayed open but silent for %.0fs.",
 				w.Client, h.key(x), x.revision(), silence.Seconds()),
-			[]citation{h.citeWatch(w), h.citeChange(x), last}
+			[]citation{opening, h.citeChange(x), last}
 	}})
 }
 

@@ -2,6 +2,7 @@ package hazard
 
 import (
 	"fmt"
+	"path"
 	"slices"
 
 	"github.com/castaway-kv/castaway/etcdtest/internal/steps"
@@ -164,4 +165,68 @@ func (x *change) judgeRetry(retry, reread *call) (format string, cited *call) {
 		return "%s's retry found no %s to delete, because its earlier attempt had taken effect despite an error.", nil
 	}
 	return "", nil
+}
+
+// findCopiesUnderNewKey finds retries that stored the value of an earlier attempt under another key, as a queue does
+// when it names its entries after the time.
+func (h *history) findCopiesUnderNewKey() {
+	// A line that gives all its keys the same value, such as "up", is moving on to the next key rather than retrying.
+	// So a value must identify what is stored: the line writes others as well, and this one succeeds only once.
+	confirmed := map[string]map[string]int{}
+	for _, x := range h.changes {
+		if !x.createsPlainKey() || x.by.err != nil {
+			continue
+		}
+		if confirmed[x.by.Source] == nil {
+			confirmed[x.by.Source] = map[string]int{}
+		}
+		confirmed[x.by.Source][x.KV.Value]++
+	}
+
+	for _, x := range h.changes {
+		if !x.createsPlainKey() || x.by.err == nil {
+			continue
+		}
+		values := confirmed[x.by.Source]
+		again := x.copyUnderNewKey()
+		if again == nil || len(values) < 2 || values[x.KV.Value] > 1 {
+			continue
+		}
+
+		h.add(finding{repeatedWrite, x.site(), x.by.client, ordinary, func() (string, []citation) {
+			const format = "%s put the same value under a second key, although its put of %s had taken effect " +
+				"despite an error."
+			return fmt.Sprintf(format, x.by.Client, h.key(x)),
+				[]citation{h.citeCall(x.by), h.citeChange(x), h.citeChange(again)}
+		}})
+	}
+}
+
+// createsPlainKey reports whether the program created a key with a value and no lease, which would clean up a copy.
+func (x *change) createsPlainKey() bool {
+	isPlain := x.isPut() && x.KV.Version == 1 && x.KV.Lease == 0 && x.KV.Value != ""
+	return isPlain && x.isWritten() && x.by.client.isProgram() && x.by.Recipe == ""
+}
+
+// copyUnderNewKey returns the sender's next successful write if it came from the same line and created a neighboring
+// key with the value of x. It returns nil if the sender deleted the original.
+func (x *change) copyUnderNewKey() *change {
+	if x.next.isWritten() && x.next.by.isSameSender(x.by) && !x.next.isPut() {
+		return nil
+	}
+
+	later := firstCalls(x.by.client.callsAfter(x.by.returned))
+	i := slices.IndexFunc(later, func(c *call) bool {
+		return c.isSameSender(x.by) && c.hasSucceeded() && len(c.changes) > 0
+	})
+	if i < 0 || later[i].Source != x.by.Source {
+		return nil
+	}
+	for _, y := range later[i].changes {
+		isNeighbor := y.key() != x.key() && path.Dir(y.key()) == path.Dir(x.key())
+		if y.createsPlainKey() && y.KV.Value == x.KV.Value && isNeighbor {
+			return y
+		}
+	}
+	return nil
 }
