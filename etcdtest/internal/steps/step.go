@@ -2,6 +2,7 @@ package steps
 
 import (
 	"fmt"
+	"iter"
 	"slices"
 	"strings"
 	"time"
@@ -134,23 +135,34 @@ func (l List) Last(n int) List {
 // String returns a numbered line for each step, with a star at the faults. Of a long list, it omits some.
 func (l List) String() string {
 	var text strings.Builder
-	omitted := 0
-	for i, isKept := range l.choose(maxLines) {
-		omitted += l[i].Omitted
-		if !isKept {
-			omitted++
-			continue
-		}
-
-		if omitted > 0 {
-			fmt.Fprintf(&text, "        … %s\n", english.Count(omitted, "step"))
-			omitted = 0
-		}
-		mark := ' '
-		if l[i].IsFault {
-			mark = '*'
-		}
-		fmt.Fprintf(&text, "  %c%3d. %v\n", mark, i+1, l[i])
+	for line := range l.Lines(nil) {
+		text.WriteString(line + "\n")
 	}
 	return text.String()
+}
+
+// Lines yields each line of String without its newline, and whether h cites its step. h may be nil.
+func (l List) Lines(h *Hazard) iter.Seq2[string, bool] {
+	return func(yield func(string, bool) bool) {
+		omitted := 0
+		for i, isKept := range l.choose(maxLines) {
+			omitted += l[i].Omitted
+			if !isKept {
+				omitted++
+				continue
+			}
+
+			if omitted > 0 && !yield("        … "+english.Count(omitted, "step"), false) {
+				return
+			}
+			omitted = 0
+			mark := ' '
+			if l[i].IsFault {
+				mark = '*'
+			}
+			if !yield(fmt.Sprintf("  %c%3d. %v", mark, i+1, l[i]), h.cites(l[i])) {
+				return
+			}
+		}
+	}
 }

@@ -144,19 +144,32 @@ func (s *suite) writeFailure(w *markup.Writer, failure *seedtest.Shrunk[*result]
 	}
 	w.Printf("</li></ul>\n")
 
-	for _, section := range []struct{ title, text string }{
-		{"The end of the command's output", r.output}, {"What happened in the cluster", r.Steps.String()},
-	} {
-		if section.text == "" {
-			continue
-		}
+	writeDetails := func(title string, content any) {
 		open := ""
 		if failure == s.main {
 			open = " open"
 		}
-		w.Printf(`<details%s><summary>%s</summary><pre tabindex="0">%s</pre></details>`+"\n",
-			open, section.title, section.text)
+		w.Printf(`<details%s><summary>%s</summary><pre tabindex="0">%s</pre></details>`+"\n", open, title, content)
 	}
+	if r.output != "" {
+		writeDetails("The end of the command's output", r.output)
+	}
+	if len(r.Steps) > 0 {
+		writeDetails("What happened in the cluster", highlightSteps(r))
+	}
+}
+
+// highlightSteps returns the steps of r, marking those of the hazard that the page shows.
+func highlightSteps(r *result) *markup.Writer {
+	var w markup.Writer
+	for line, isCited := range r.Steps.Lines(r.Hazard()) {
+		if isCited && r.HasFaults {
+			w.Printf("<mark>%s</mark>\n", line)
+		} else {
+			w.Printf("%s\n", line)
+		}
+	}
+	return &w
 }
 
 // writeDiagrams replays the saved scenario of r, and writes the page of castaway run --report next to it. It returns

@@ -18,6 +18,7 @@ import (
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
 	"github.com/castaway-kv/castaway/internal/seedtest"
 	"github.com/castaway-kv/castaway/internal/tail"
+	"github.com/castaway-kv/castaway/kv"
 )
 
 // suiteOutcome is what a user gets from a suite.
@@ -205,6 +206,31 @@ func TestSuite(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestPageHighlightsHazard(t *testing.T) {
+	//nolint:unparam // required by runSuite
+	retryBooking := func(ctx context.Context, s *session, _ io.Writer) (string, error) {
+		putFor(ctx, s, 1)
+		mustExecute(t, s, "when op-arrived of txn drop response")
+		booking := kv.TxnRequest{
+			Compare: []kv.Compare{{Key: "<b>", Target: kv.TargetCreate}}, Success: []kv.Request{kv.PutRequest{Key: "<b>"}},
+		}
+		for range 2 {
+			ctx, cancel := context.WithTimeout(ctx, time.Second)
+			_, _ = s.cluster.Member(1).Do(ctx, booking)
+			cancel()
+		}
+		return failIf(true), nil
+	}
+
+	synctest.Test(t, func(t *testing.T) {
+		o := runSuite(t.Context(), t, "--seed 1 --faults none", retryBooking)
+		marked := strings.Join(regexp.MustCompile(`<mark>.*</mark>`).FindAllString(o.html, -1), "\n")
+		if !regexp.MustCompile(`^.*is dropped.*\n.*but it was executed.*\n.*FAILURE.*$`).MatchString(marked) {
+			t.Errorf("the page highlights:\n%s\nThe output is:\n%s", marked, o.output)
+		}
+	})
 }
 
 func TestInterruptedSuite(t *testing.T) {
