@@ -283,11 +283,7 @@ func (c *child) countSeconds(ctx context.Context) {
 
 // explore runs the schedules, until one does not pass.
 func (c *child) explore(t *testing.T, test func(*testing.T, *Cluster), s *settings) {
-	config := explore.Config{Progress: &c.virtualTime}
-	if c.Describe {
-		config.OnStep = c.newScheduleStepSender()
-	}
-
+	config := explore.Config{Progress: &c.virtualTime, IsRecorded: c.Describe}
 	for _, config.Schedule = range c.Schedules {
 		c.ended.Store(false)
 		protocol.Write(record{Stop: &stop{Ending: running}})
@@ -298,7 +294,8 @@ func (c *child) explore(t *testing.T, test func(*testing.T, *Cluster), s *settin
 			cluster := startExploration(t, s, config, c.abort)
 			c.supervise(cluster)
 			if c.Describe {
-				cluster.recorder().Supervise(cluster.hasFailed, nil)
+				cluster.recorder().Supervise(cluster.hasFailed, newStepSender(true))
+				cluster.recorder().InspectAfter(c.ExplainAfter, sendHazards)
 			}
 			t.Cleanup(func() {
 				trace := cluster.stopExploration()

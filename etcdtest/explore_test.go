@@ -193,7 +193,7 @@ var fewSchedules = []string{"-castaway.max-schedules=30"}
 var exploredSubjects = map[string]subject{
 	"lost-update": {
 		test: addTwice(programs.AddBlindly, false), flags: fewSchedules, fails: true, readsStacks: true,
-		want: []string{"with 1 deviation", "an update is lost", `1\. c2: get n → no such key \(counter.go:\d+ ← .*explore_test.go:\d+`, `\* +2\. c3: get n`},
+		want: []string{"with 1 deviation", "an update is lost", `1\. c2: get n → no such key \[read at revision 1\] \(counter.go:\d+ ← .*explore_test.go:\d+`, `\* +2\. c3: get n`},
 	},
 	"lost-update-in-one-client": {
 		test: addTwice(programs.AddBlindly, true), flags: fewSchedules, fails: true, want: []string{"with 1 deviation"},
@@ -218,23 +218,23 @@ var exploredSubjects = map[string]subject{
 	"retried-unlock": {
 		test: lockTwice(true), options: []etcdtest.Option{etcdtest.Without(faults.LeaseOutage)}, fails: true, slow: true,
 		flags: []string{"-castaway.max-schedules=1500"}, // it fails shortly before that
-		want:  []string{"two clients hold", `\*.*del lock/\w+ → .*the request is delayed`, `\*.*arrives late: del`},
+		want:  []string{"two clients hold", `\*.*is delayed in the network: del lock/\w+`, `\*.*after its error: del`},
 	},
 	"guarded-unlock": {
 		test: lockTwice(false), options: []etcdtest.Option{etcdtest.Without(faults.LeaseOutage, faults.SlowResponse, faults.Crash, faults.Partition, faults.Transfer), etcdtest.MaxDelay(0), etcdtest.MaxSchedules(2500)},
 		slow: true, want: []string{"complete only up to 3 deviations"},
 	},
-	"expired-lease": {slow: true, test: lockTwice(false), fails: true, want: []string{`\*.*c1’s lease expires`}},
+	"expired-lease": {slow: true, test: lockTwice(false), fails: true, want: []string{`\*.*lease c1 expires, as if`}},
 	"stale-holder": {
-		test: touchLocked, flags: fewSchedules, fails: true, want: []string{"the lock was lost", "is suspended", "lease expires"},
+		test: touchLocked, flags: fewSchedules, fails: true, want: []string{"the lock was lost", "is suspended", "expires, during the pause"},
 	},
 	"watch-gap": {
 		test: awaitKey("revision"), flags: fewSchedules, fails: true, readsStacks: true,
-		want: []string{"did not end within 25h", `c1: watch ready \(explore_test.go:\d+\)`},
+		want: []string{"did not end within 25h", `c1: watch ready → created.*\(explore_test.go:\d+`},
 	},
 	"compacted-watch": {test: awaitKey("retry"), flags: fewSchedules, fails: true, want: []string{"revision (was|has been) compacted", `\*.* compacts`}},
 	"resumed-watch":   {test: awaitKey(""), want: []string{"All ", "compaction", "warning: a watch does not require a leader"}},
-	"lost-read": {fails: true, want: []string{"get k → missed deadline: the request is lost"}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
+	"lost-read": {fails: true, want: []string{`c1 is dropped: get k.*\n.*get k → error: deadline exceeded`}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
 		if _, err := cluster.Client().Get(ctx, "k"); err != nil {
@@ -254,7 +254,7 @@ var exploredSubjects = map[string]subject{
 			t.Error("an error after", time.Since(began).Round(time.Second))
 		}
 	}},
-	"lost-transaction": {fails: true, want: []string{"the request is lost"}, test: readInTransaction},
+	"lost-transaction": {fails: true, want: []string{"the request of c1 is dropped"}, test: readInTransaction},
 	"compacted-transaction": {
 		options: []etcdtest.Option{etcdtest.Without(faults.LostRequest)}, test: readInTransaction,
 		fails: true, want: []string{"revision (was|has been) compacted"},
@@ -326,7 +326,7 @@ var exploredSubjects = map[string]subject{
 			t.Error(err)
 		}
 	}},
-	"events-in-a-batch": {fails: true, want: []string{"its watch is disconnected"}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
+	"events-in-a-batch": {fails: true, want: []string{"the watch of c1 is disconnected"}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
 		events := cluster.Client().Watch(t.Context(), "k")
 		writer := cluster.ReliableClient()
 		set(t, writer, "k", "1")
@@ -444,7 +444,7 @@ var exploredSubjects = map[string]subject{
 			}
 		},
 	},
-	"panics": {fails: true, readsStacks: true, want: []string{"panic: ", "broken connection: the response is lost"}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
+	"panics": {fails: true, readsStacks: true, want: []string{"panic: ", "broken connection; but it was executed"}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
 		r, _ := cluster.Client().Put(t.Context(), "k", "v")
 		t.Log(r.Header.Revision)
 	}},

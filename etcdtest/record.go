@@ -25,15 +25,12 @@ import (
 
 // addStep records something that the calling goroutine does outside etcd, with its line.
 func (c *Cluster) addStep(text string) {
-	s := steps.Aside(text, stall.Caller())
-	if c.exploration != nil {
-		c.exploration.AddStep(s)
-	} else {
-		c.sim.Recorder().Add(s)
+	if r := c.recorder(); r != nil {
+		r.Add(steps.Aside(text, stall.Caller()))
 	}
 }
 
-// recorder returns nil for a schedule that isn't being described.
+// recorder returns nil for a schedule that isn't recorded.
 func (c *Cluster) recorder() *steps.Recorder {
 	if c.exploration != nil {
 		return c.exploration.Recorder()

@@ -60,7 +60,7 @@ func (r *runner) recoverFromCrash(x *result) {
 // expected, it sends only its first steps, and some faults and errors after those.
 const maxEarlySteps, maxLaterSteps = 100, 50
 
-// newStepSender returns a function that sends the steps of a seed to the parent.
+// newStepSender returns a function that sends the steps of a run to the parent.
 func newStepSender(sendsAll bool) func(steps.Step) {
 	var sent, omitted int
 	return func(s steps.Step) {
@@ -74,23 +74,6 @@ func newStepSender(sendsAll bool) func(steps.Step) {
 		omitted = 0
 		sent++
 		protocol.Write(record{Step: new(s)})
-	}
-}
-
-// newScheduleStepSender is like newStepSender, for a schedule that is being described.
-func (c *child) newScheduleStepSender() func(steps.Step) {
-	sent := 0
-	return func(s steps.Step) {
-		cluster := c.cluster.Load()
-		if cluster.hasFailed() {
-			return
-		}
-
-		protocol.Write(record{Step: &s})
-		sent++
-		if sent == c.ExplainAfter {
-			sendHazards(cluster.recorder().Record())
-		}
 	}
 }
 

@@ -23,7 +23,6 @@ import (
 	"github.com/castaway-kv/castaway/internal/goruntime"
 	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/kv"
-	"github.com/castaway-kv/castaway/kv/figure"
 	"github.com/castaway-kv/castaway/kv/machine"
 	"github.com/castaway-kv/castaway/server/api"
 )
@@ -154,14 +153,13 @@ func (x *client) interceptUnary(
 // query is the body of a request that the store knows nothing of. It is the name of the method.
 type query string
 
-func (r *Run) serveQuery(q query, member *machine.Machine) (figure.Row, result) {
-	row := figure.Row{Kind: figure.ReadRow, Request: string(q), Tone: figure.Muted}
+func (r *Run) serveQuery(q query, member *machine.Machine) result {
 	header := &pb.ResponseHeader{}
 	switch q {
 	case "Status":
 		header.Revision = int64(member.Store().Revision())
 		index := uint64(header.Revision)
-		return row, encode(&pb.StatusResponse{
+		return encode(&pb.StatusResponse{
 			Header: header, Version: api.Version, Leader: 1, RaftTerm: 1, RaftIndex: index, RaftAppliedIndex: index,
 			DbSize: max(1, member.Size()), DbSizeInUse: max(1, member.Size()),
 		})
@@ -170,9 +168,9 @@ func (r *Run) serveQuery(q query, member *machine.Machine) (figure.Row, result) 
 		members := []*pb.Member{{ID: 1, Name: "S1", ClientURLs: urls, PeerURLs: urls}}
 		response := encode(&pb.MemberListResponse{Header: header, Members: members})
 		response.content = nil // the address differs between schedules
-		return row, response
+		return response
 	}
-	return row, encode(&pb.DefragmentResponse{Header: header})
+	return encode(&pb.DefragmentResponse{Header: header})
 }
 
 func (r *Run) abortUnsupported(method string) {
@@ -189,7 +187,7 @@ func (x *client) send(ctx context.Context, request, reply any) error {
 // postRequest sends a kv.Request, a query or a touch from a goroutine of the program.
 func (x *client) postRequest(ctx context.Context, request any, results chan result) {
 	m := &message{ctx: ctx, body: request, results: results}
-	if x.run.config.OnStep != nil {
+	if x.run.recorder != nil {
 		m.origin = stall.CallOrigin("") // the client might not have a name yet
 	}
 
@@ -231,13 +229,13 @@ type result struct {
 type wireMessage interface{ GetHeader() *pb.ResponseHeader }
 
 // newResult returns the result of a request that the store has executed.
-func newResult(step figure.Step) result {
-	if step.Err != nil {
-		return result{content: []byte(step.Err.Error()), err: status.Error(api.Code(step.Err), step.Err.Error())}
+func newResult(x execution) result {
+	if x.err != nil {
+		return result{content: []byte(x.err.Error()), err: status.Error(api.Code(x.err), x.err.Error())}
 	}
 
-	r := encode(api.ResponseToWire(step.Response).(wireMessage))
-	if txn, ok := step.Response.(kv.TxnResponse); ok && len(txn.Responses) > 1 {
+	r := encode(api.ResponseToWire(x.response).(wireMessage))
+	if txn, ok := x.response.(kv.TxnResponse); ok && len(txn.Responses) > 1 {
 		txn.Responses = sorted(txn.Responses)
 		r.content = encode(api.ResponseToWire(txn).(wireMessage)).wire
 	}

@@ -94,10 +94,9 @@ const progressInterval = 10 * time.Minute
 // passTime does what is due without a choice: leases that nobody has renewed expire, writes that must not be lost
 // arrive, and watchers report progress.
 func (r *Run) passTime() {
-	r.isDeviation = false
 	for _, request := range slices.Collect(r.machine.DueProposals(r.now())) {
 		if revoke, ok := request.(kv.LeaseRevokeRequest); ok {
-			r.expire(revoke.ID, "its TTL is over")
+			r.expire(revoke.ID, "")
 		}
 	}
 

@@ -33,10 +33,10 @@ type message struct {
 	content, identity mix.Hash
 	// goroutine is the ID of the sender, or 0 if that was not needed.
 	goroutine int
-	// origin says which line and goroutine sent the message, and recorded is its request in the record. Both are zero
-	// unless the run is described.
+	// origin says which line and goroutine sent the message. recorded is its request in the record, with the result
+	// once there is one. Both are zero unless the run is recorded.
 	origin   steps.Origin
-	recorded *steps.Request
+	recorded *steps.Returned
 	// Before heldUntil, the default move does not serve the message. A deviation can, from releasableFrom on.
 	heldUntil, releasableFrom time.Duration
 	// isLate is set once the client has given up on a request that may still arrive.

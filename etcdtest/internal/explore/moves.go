@@ -7,14 +7,11 @@ import (
 	"time"
 
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
-	"google.golang.org/grpc/status"
 
 	"github.com/castaway-kv/castaway/etcdtest/internal/outcome"
 	"github.com/castaway-kv/castaway/etcdtest/internal/steps"
 	"github.com/castaway-kv/castaway/kv"
-	"github.com/castaway-kv/castaway/kv/figure"
 	"github.com/castaway-kv/castaway/kv/machine"
-	"github.com/castaway-kv/castaway/kv/move"
 	"github.com/castaway-kv/castaway/kv/watch"
 )
 
@@ -31,12 +28,8 @@ func (r *Run) apply(m *message, o *outcome.Outcome) {
 	}
 
 	switch o {
-	case outcome.LostResponse:
-		r.fail(m, o, move.LoseResponse)
-	case outcome.LateWrite:
-		r.fail(m, o, move.Delay)
-	case outcome.LostRequest:
-		r.fail(m, o, move.LoseRequest)
+	case outcome.LostResponse, outcome.LateWrite, outcome.LostRequest:
+		r.fail(m, o)
 	case outcome.StaleRead:
 		r.serve(m, r.laggingMember(1+r.chooseVariant(len(r.changes))))
 	case outcome.Compacted:
@@ -76,66 +69,52 @@ func without(list []*message, m *message) []*message {
 
 // serve brings a message to its destination, and a response back. member is r.machine, or an earlier state of it.
 func (r *Run) serve(m *message, member *machine.Machine) {
-	var title string
 	if member != r.machine {
-		title = fmt.Sprintf("at a member that lags at revision %d:", member.Store().Revision())
+		r.recordHit(m, fmt.Sprintf("%%s reaches a member that lags at revision %d", member.Store().Revision()))
 	}
 
 	switch body := m.body.(type) {
 	case result:
-		r.describe(m, figure.Row{Kind: figure.PushRow, Title: "gets the slow response"})
+		r.recordResponse(m)
 		r.respond(m, body)
 	case touch:
-		if m.traits == 0 { // pause has cleared the traits
-			r.describeEvent(m, "the goroutine continues, and "+string(body))
-		}
 		r.respond(m, result{})
 	case watch.CreateRequest:
-		r.createWatcher(m, body, member.Store().Revision(), title)
+		r.createWatcher(m, body, member.Store().Revision())
 	case watch.Response:
-		r.deliver(m, body, func() { r.describe(m, steps.WatchRow(body)) })
+		r.deliver(m, body)
 	case resumption:
-		r.describe(m, figure.Row{Kind: figure.ReadRow, Title: "its watch resumes", Tone: figure.Muted})
+		r.recordEvent(m, "the watch of "+m.client.name+" resumes")
 		r.connect(m.stream)
 	default:
-		r.serveRequest(m, member, title)
+		r.serveRequest(m, member)
 	}
 }
 
-func (r *Run) serveRequest(m *message, member *machine.Machine, title string) {
+func (r *Run) serveRequest(m *message, member *machine.Machine) {
 	if m.isLate {
 		r.delayed = without(r.delayed, m)
-		row, _ := r.perform(m, member, move.Arrive)
-		r.describe(m, row)
+		r.perform(m, member)
 		return
 	}
 
 	m.client.repeats[r.repeatKey(m)]++
-	row, response := r.perform(m, member, move.Serve)
-	row.Title = title
-	r.describe(m, row)
+	response := r.perform(m, member)
+	r.recordResponse(m)
 	r.respond(m, response)
 }
 
-// perform executes the request of m, unless its fate keeps it from the store. The row is only complete if the run is
-// described.
-func (r *Run) perform(m *message, member *machine.Machine, fate move.Kind) (row figure.Row, response result) {
+// perform executes the request of m, and returns the response without sending it.
+func (r *Run) perform(m *message, member *machine.Machine) result {
+	r.recordSent(m)
 	request, isStoreRequest := m.body.(kv.Request)
 	if !isStoreRequest {
 		return r.serveQuery(m.body.(query), member)
 	}
 
-	step := figure.Step{Request: request, Owners: r.ownerName}
-	if fate != move.LoseRequest && fate != move.Delay {
-		step = r.execute(member, m.client, request)
-		response = newResult(step)
-	}
-	if r.config.OnStep != nil { // building a row is slow
-		r.recordRequest(m, step, fate)
-		step.Move = fate
-		row = step.Row()
-	}
-	return row, response
+	executed := r.execute(member, m.client, request)
+	r.recordExecution(m, executed, member != r.machine)
+	return newResult(executed)
 }
 
 // respond ends a message with what its client gets.
@@ -153,8 +132,15 @@ func (r *Run) observe(m *message, content []byte) {
 	h.Word(uint64(r.now()))
 }
 
+// fateTitles describes the faults that keep a response from its client, in the format of recordHit.
+var fateTitles = map[*outcome.Outcome]string{
+	outcome.LostRequest:  "the request of %s is dropped",
+	outcome.LostResponse: "the response to %s is dropped",
+	outcome.LateWrite:    "the request of %s is delayed in the network",
+}
+
 // fail gives a request one of the fates after which its client gets an error.
-func (r *Run) fail(m *message, fate *outcome.Outcome, kind move.Kind) {
+func (r *Run) fail(m *message, fate *outcome.Outcome) {
 	errors := r.errorsFor(fate, m)
 	variant := r.chooseVariant(len(errors))
 	e := errors[variant]
@@ -162,14 +148,13 @@ func (r *Run) fail(m *message, fate *outcome.Outcome, kind move.Kind) {
 		r.trace.LastDeviation = e.Name
 	}
 
-	row, _ := r.perform(m, r.machine, kind)
-	r.recordError(m, e)
-	row.Status = e.Name
-	if e.Class == outcome.Refusal {
-		row.Status = "refused"
-		row.Response = status.Convert(e.Err).Message()
+	if e.Class != outcome.Refusal { // which the error explains by itself
+		r.recordHit(m, fateTitles[fate])
 	}
-	r.describe(m, row)
+	if fate == outcome.LostResponse {
+		r.perform(m, r.machine)
+	}
+	r.recordError(m, e.Err)
 
 	// Few programs distinguish etcd's timeout errors, so the reduction gives them all the same hash. The search
 	// explores what follows the first of them, and what follows the others only if the client then sends a different
@@ -238,14 +223,13 @@ func (r *Run) laggingMember(lag int) *machine.Machine {
 func (r *Run) hold(m *message) {
 	length := m.beforeDeadline(r.config.Bounds.Delay)
 	r.holdUntil(m, r.now()+length)
-	r.describeHeld(m, fmt.Sprintf("is held back for up to %v:", length))
+	r.recordHit(m, fmt.Sprintf("a message of %%s is held back for up to %v", length))
 }
 
 // delayResponse executes a request, and holds back its response. By default, all other messages come first.
 func (r *Run) delayResponse(m *message) {
-	row, response := r.perform(m, r.machine, move.Serve)
-	row.Title = "with a slow response:"
-	r.describe(m, row)
+	response := r.perform(m, r.machine)
+	r.recordWithheld(m)
 
 	m.heldUntil = r.now() + m.beforeDeadline(r.config.Bounds.Delay)
 	m.releasableFrom = 0 // at any time: even without a delay, other messages can overtake the response
@@ -276,18 +260,13 @@ func (r *Run) compactBefore(m *message) {
 
 func (r *Run) compact(m *message, revision kv.Revision) {
 	r.execute(r.machine, operator, kv.CompactRequest{Revision: revision})
-	r.describe(&message{client: m.client}, figure.Row{
-		Kind: figure.EventRow, Title: "another program compacts the store",
-		Revision: int64(revision), Note: "older revisions are gone",
-	})
+	r.recordFault(&message{client: m.client}, fmt.Sprint("another program compacts the store up to revision ", revision))
 }
 
-// expire revokes a lease without telling its owner.
+// expire revokes a lease without telling its owner. cause is "" if its TTL is over.
 func (r *Run) expire(id kv.LeaseID, cause string) {
-	m := &message{client: r.leases[id].owner, body: kv.LeaseRevokeRequest{ID: id}}
-	row, _ := r.perform(m, r.machine, move.Expire)
-	row.Response = cause
-	r.describe(m, row)
+	executed := r.execute(r.machine, r.leases[id].owner, kv.LeaseRevokeRequest{ID: id})
+	r.record(steps.Expired{Lease: id, Events: executed.events, IsFault: cause != "", Cause: cause})
 }
 
 // extendLeases does what a new leader does, which can't know when the leases were last renewed.
@@ -295,7 +274,7 @@ func (r *Run) extendLeases(m *message) {
 	r.machine.Demote()
 	r.machine.Promote(r.now(), time.Second)
 	r.observe(m, []byte("election"))
-	r.describeEvent(m, "a new leader gives all leases their full TTL again")
+	r.recordFault(m, "a new leader gives all leases their full TTL again")
 }
 
 // loseSession drops the responses to the renewals of a lease, until its client has given it up.
@@ -304,16 +283,14 @@ func (r *Run) loseSession(m *message) {
 	length := r.machine.Leases().TTL(id).Duration() + time.Second
 	r.leases[id].silentUntil = r.outlast(length)
 	r.observe(m, fmt.Append(nil, id))
-	r.describeEvent(m, fmt.Sprintf("for %v, %s gets no response when it renews its lease", length, m.client.name))
+	r.recordFault(m, fmt.Sprintf("for %v, %s gets no response when it renews its lease", length, m.client.name))
 }
 
 func (r *Run) deleteKey(m *message) {
 	m.body = kv.Delete(string(m.body.(leasedKey)))
 	m.origin.Client = steps.Operator
-	row, _ := r.perform(m, r.machine, move.Serve)
-	row.Kind = figure.EventRow
-	row.Title = "an operator:"
-	r.describe(m, row)
+	r.perform(m, r.machine)
+	r.recordResponse(m)
 }
 
 // beyondLeases returns a time within which all leases expire unless they are renewed, except for very long ones.
@@ -330,22 +307,19 @@ func (r *Run) beyondLeases() time.Duration {
 // crash kills the process of m. A write is lost, takes effect, or arrives later. The restart comes at once, or
 // after the end of the leases.
 func (r *Run) crash(m *message) {
-	fate := move.LoseRequest
+	fate := outcome.LostRequest
 	if m.traits.Has(outcome.Write) {
-		fate = []move.Kind{move.LoseRequest, move.LoseResponse, move.Delay}[r.chooseVariant(3)]
+		fate = []*outcome.Outcome{outcome.LostRequest, outcome.LostResponse, outcome.LateWrite}[r.chooseVariant(3)]
 	}
 	downtime := []time.Duration{0, r.beyondLeases()}[r.chooseVariant(2)]
 
-	r.describeEvent(m, fmt.Sprintf("the process of %s crashes, and is down for %v", m.client.name, downtime))
-	if fate == move.LoseResponse {
-		row, _ := r.perform(m, r.machine, move.Serve)
-		row.Title = "just sent:"
-		r.describe(m, row)
+	r.recordFault(m, fmt.Sprintf("the process of %s crashes, and is down for %v", m.client.name, downtime))
+	if fate == outcome.LostResponse {
+		r.perform(m, r.machine)
+		r.recordError(m, context.Canceled)
 	}
-
-	if fate == move.Delay && r.couldHave(outcome.LateWrite) {
-		r.recordSent(m)
-		r.recordError(m, outcome.OwnDeadline)
+	if fate == outcome.LateWrite && r.couldHave(outcome.LateWrite) {
+		r.recordError(m, context.Canceled)
 		r.makeLate(m, downtime)
 	}
 
@@ -364,7 +338,7 @@ func (r *Run) pause(m *message) {
 
 	r.holdUntil(m, r.outlast(length))
 	m.traits = 0 // no further fault applies
-	r.describeEvent(m, fmt.Sprintf("a goroutine is suspended for up to %v before it %s", length, m.body))
+	r.recordFault(m, fmt.Sprintf("a goroutine is suspended for up to %v before it %s", length, m.body))
 	if len(leases) > 0 {
 		r.expire(leases[chosen], "during the pause")
 	}

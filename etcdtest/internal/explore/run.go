@@ -1,7 +1,6 @@
 package explore
 
 import (
-	"cmp"
 	"fmt"
 	"runtime"
 	"slices"
@@ -15,7 +14,6 @@ import (
 	"github.com/castaway-kv/castaway/internal/goruntime"
 	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/kv"
-	"github.com/castaway-kv/castaway/kv/figure"
 	"github.com/castaway-kv/castaway/kv/machine"
 )
 
@@ -27,8 +25,8 @@ type Config struct {
 	Endpoint string
 	// Progress grows as long as steps are made or virtual time passes.
 	Progress *atomic.Int64
-	// OnStep, unless it is nil, is called for each step before a client notices it. That makes the run slower.
-	OnStep func(steps.Step)
+	// IsRecorded gives the run a Recorder, which makes it slower.
+	IsRecorded bool
 	// Abort is called if the run can't have a verdict, and must not return.
 	Abort func(reason string)
 }
@@ -36,9 +34,8 @@ type Config struct {
 // Run serves the clients of a synctest bubble according to a schedule. It is safe for concurrent use.
 type Run struct {
 	config Config
-	// recorder is nil without Config.OnStep. newFact is the latest fact of the current move, until a step shows it.
+	// recorder is nil without Config.IsRecorded.
 	recorder *steps.Recorder
-	newFact  steps.FactID
 	// outcomes are those of the bounds.
 	outcomes []*outcome.Outcome
 
@@ -83,10 +80,7 @@ type Run struct {
 	steps int
 	// deviations are those of the schedule that are still to come.
 	deviations []Deviation
-	// isDeviation is set if the current move is a deviation. describe clears it, so that only the move's first step is
-	// marked.
-	isDeviation bool
-	trace       Trace
+	trace      Trace
 	// decisions is a hash of the choices that the current move has made so far. path is a hash of all choices of the
 	// run.
 	decisions, path mix.Hash
@@ -128,7 +122,7 @@ func Start(config Config) *Run {
 		leases:  map[kv.LeaseID]*lease{}, nextProgress: progressInterval,
 		faultsLeft: config.Bounds.Faults, mayDelay: true, deviations: config.Schedule.Deviations,
 	}
-	if config.OnStep != nil {
+	if config.IsRecorded {
 		r.recorder = steps.NewRecorder(r.now)
 	}
 	r.program = &client{run: r}
@@ -193,15 +187,16 @@ func (r *Run) step(choices []choice) {
 	}
 
 	r.decisions = 0
-	r.newFact = 0
 	index := r.decide(others)
 	chosen := choices[index]
 	if index > 0 {
-		r.isDeviation = true
 		r.trace.LastDeviation = chosen.name()
 	}
 
 	if chosen.target != nil {
+		if index > 0 {
+			r.record(steps.Deviated{})
+		}
 		r.apply(chosen.target, chosen.outcome)
 		r.waited = 0
 		r.waitEnd = 0
@@ -288,11 +283,10 @@ func (r *Run) hash(numChoices int) mix.Hash {
 }
 
 // execute applies a request to r.machine, or a read to an earlier state of it.
-func (r *Run) execute(member *machine.Machine, x *client, request kv.Request) figure.Step {
+func (r *Run) execute(member *machine.Machine, x *client, request kv.Request) (result execution) {
 	store := member.Store()
-	step := figure.Step{Client: x.name, Request: request, After: store, Owners: r.ownerName}
-	if r.config.OnStep != nil {
-		step.Before = store.Clone()
+	if r.recorder != nil {
+		result.mismatch = firstMismatch(store, request)
 	}
 
 	before := store.Revision()
@@ -303,8 +297,8 @@ func (r *Run) execute(member *machine.Machine, x *client, request kv.Request) fi
 		_, _ = r.uncompacted.Apply(r.now(), request) // with the same result
 	}
 
-	step.Response, step.Err = member.Apply(r.now(), request)
-	if grant, ok := step.Response.(kv.LeaseGrantResponse); ok {
+	result.response, result.err = member.Apply(r.now(), request)
+	if grant, ok := result.response.(kv.LeaseGrantResponse); ok {
 		r.leases[grant.ID] = &lease{owner: x}
 	}
 	if !x.isReliable && r.usesReliableLease(request) && r.couldHave(outcome.ExpiredLease) {
@@ -312,11 +306,14 @@ func (r *Run) execute(member *machine.Machine, x *client, request kv.Request) fi
 	}
 
 	_, isTxn := request.(kv.TxnRequest)
-	isOtherWrite := step.Err == nil && !isTxn && !kv.ReadOnly(request) // such as a grant, which makes no revision
+	isOtherWrite := result.err == nil && !isTxn && !kv.ReadOnly(request) // such as a grant, which makes no revision
 	if store.Revision() > before || isOtherWrite {
 		r.noteChange(request)
 	}
-	return step
+	if r.recorder != nil {
+		result.events = eventsSince(store, before)
+	}
+	return result
 }
 
 // usesReliableLease reports whether a request can attach a key to a lease that a reliable client has granted.
@@ -363,8 +360,4 @@ func (r *Run) hashNow(h mix.Hash, data []byte) mix.Hash {
 	h.Word(uint64(r.now()))
 	h.Word(uint64(r.machine.Store().Revision()))
 	return h
-}
-
-func (r *Run) ownerName(id kv.LeaseID) string {
-	return cmp.Or(r.leases[id], &lease{owner: operator}).owner.name
 }

@@ -90,7 +90,7 @@ func (s *stream) SendMsg(request any) error {
 	case w.GetCreateRequest() != nil:
 		create := api.WatchFromWire(w.GetCreateRequest())
 		m := s.newMessage(create, outcome.NeedsHistory.If(create.Start > 0)|outcome.Local.If(create.Start == 0))
-		if r.config.OnStep != nil {
+		if r.recorder != nil {
 			m.origin = stall.CallOrigin("")
 			m.origin.Site = stall.SiteOf(strings.Join(stall.WatchCallers(), " or "))
 		}
@@ -118,12 +118,12 @@ func (s *stream) renew(request any) error {
 	r := s.client.run
 	r.mu.Lock()
 	renewal := api.RequestFromWire(request).(kv.LeaseKeepAliveRequest)
-	step := r.execute(r.machine, s.client, renewal)
-	response := newResult(step)
+	executed := r.execute(r.machine, s.client, renewal)
+	response := newResult(executed)
 	l := cmp.Or(r.leases[renewal.ID], &lease{})
 	l.isSession = true
 	isSilent := r.now() < l.silentUntil
-	r.recordRenewal(s.client, step, isSilent)
+	r.recordRenewal(s.client, renewal, executed, isSilent)
 	r.mu.Unlock()
 	if isSilent {
 		return nil

@@ -6,13 +6,10 @@ import (
 	"fmt"
 	"slices"
 
-	"google.golang.org/grpc/status"
-
 	"github.com/castaway-kv/castaway/etcdtest/internal/outcome"
 	"github.com/castaway-kv/castaway/etcdtest/internal/steps"
 	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/kv"
-	"github.com/castaway-kv/castaway/kv/figure"
 	"github.com/castaway-kv/castaway/kv/watch"
 	"github.com/castaway-kv/castaway/server/api"
 )
@@ -83,7 +80,7 @@ func (r *Run) disconnect(s *stream) {
 	s.next = s.newMessage(resumption{}, outcome.NeedsHistory)
 	s.next.identity = s.watchers[0].identity
 	r.pending = append(r.pending, s.next)
-	r.describe(s.next, figure.Row{Kind: figure.PushRow, Title: "its watch is disconnected", Tone: figure.Unknown})
+	r.recordFault(s.next, "the watch of "+s.client.name+" is disconnected")
 }
 
 // cancelStream ends all watchers of a stream with an error after which clientv3 does not resume.
@@ -94,7 +91,6 @@ func (r *Run) cancelStream(s *stream, err error) {
 		r.recordWatchEnd(w, err)
 	}
 
-	r.describe(m, steps.WatchRow(watch.Response{Canceled: true, Reason: status.Convert(err).Message()}))
 	for len(s.results) > 0 { // unread responses are lost
 		<-s.results
 	}
@@ -103,9 +99,8 @@ func (r *Run) cancelStream(s *stream, err error) {
 }
 
 // createWatcher serves a request for a watcher, at a member with the given revision.
-func (r *Run) createWatcher(m *message, request watch.CreateRequest, revision kv.Revision, title string) {
+func (r *Run) createWatcher(m *message, request watch.CreateRequest, revision kv.Revision) {
 	s := m.stream
-	text := steps.FormatWatch(request)
 	r.connect(s)
 	// Move the stream to the end of the list. Go's scheduler decides whether clientv3 reuses a stream, so a reused one
 	// must get the same position as a new one.
@@ -117,7 +112,6 @@ func (r *Run) createWatcher(m *message, request watch.CreateRequest, revision kv
 	w := &watcher{request: request, identity: m.identity, recorded: m.recordedWatch(request), createdAt: revision}
 	s.watchers = append(s.watchers, w)
 	r.record(steps.WatchRequested{Watch: w.recorded})
-	r.describe(m, figure.Row{Kind: figure.ReadRow, Title: title, Request: text, Tone: figure.Muted})
 	if request.Start == 0 {
 		w.request.Start = revision // clientv3 resumes one revision early
 	}
@@ -136,14 +130,15 @@ func (r *Run) createWatcher(m *message, request watch.CreateRequest, revision kv
 	if next := s.takeResponse(); next != nil {
 		r.pending = slices.Insert(r.pending, 0, next)
 		if response := next.body.(watch.Response); response.Created {
-			r.deliver(next, response, func() {})
+			r.deliver(next, response)
+			return
 		}
 	}
+	r.recordEvent(m, s.client.name+" requests a watch, whose confirmation waits behind other responses")
 }
 
 // deliver passes a response to its client, and notes where its watchers would resume.
-// It calls describe once the response is in the record.
-func (r *Run) deliver(m *message, response watch.Response, describe func()) {
+func (r *Run) deliver(m *message, response watch.Response) {
 	s := m.stream
 	for _, w := range s.watchers {
 		switch n := len(response.Events); {
@@ -162,13 +157,14 @@ func (r *Run) deliver(m *message, response watch.Response, describe func()) {
 	if response.Canceled && response.Created { // a refusal has no ID
 		id = s.lastID
 	}
-	if w := s.watcher(id); w != nil {
-		r.record(steps.WatchResponded{Watch: w.recorded, Response: response})
+	for _, w := range s.watchers {
+		if id == w.request.ID || id == watch.NoID {
+			r.record(steps.WatchResponded{Watch: w.recorded, Response: response})
+		}
 	}
 	if response.Canceled {
 		s.remove(id)
 	}
-	describe()
 
 	s.next = nil
 	r.observe(m, nil) // the identity has the content
@@ -185,23 +181,22 @@ func (r *Run) deliverBacklog(m *message) {
 	}
 
 	s.backlog = parts[1:]
-	r.deliverInstead(m, parts[0], fmt.Sprintf("watch, lagging behind revision %d", revision))
+	lag := fmt.Sprint("lags behind revision ", revision)
+	r.recordFault(m, "the watch of "+s.client.name+" "+lag)
+	r.deliverInstead(m, parts[0], lag)
 }
 
 func (r *Run) deliverWithoutPrevKV(m *message) {
 	response := m.body.(watch.Response)
 	revision := response.Events[0].KV.ModRevision
 	r.compact(m, revision)
-	r.deliverInstead(m, outcome.AfterCompaction(response, revision), "watch, without PrevKv")
+	r.deliverInstead(m, outcome.AfterCompaction(response, revision), "without PrevKv")
 }
 
-// deliverInstead delivers response in place of the body of m. title marks the replacement, in the report and in the
-// hash.
-func (r *Run) deliverInstead(m *message, response watch.Response, title string) {
-	row := steps.WatchRow(response)
-	row.Title = title
-	m.identity.String(title)
-	r.deliver(m, response, func() { r.describe(m, row) })
+// deliverInstead delivers response in place of the body of m. change marks the replacement in the hash.
+func (r *Run) deliverInstead(m *message, response watch.Response, change string) {
+	m.identity.String(change)
+	r.deliver(m, response)
 }
 
 // watchResponses discards what nobody waits for any more, and returns the responses that have become pending.

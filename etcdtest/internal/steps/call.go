@@ -22,10 +22,14 @@ func (o *Origin) step(row figure.Row) Step {
 
 // progress is what has happened to a request that has not returned.
 type progress struct {
-	// appliedAt is when the store has executed a write, or 0. revision and changes describe its result.
-	sent, appliedAt time.Duration
-	revision        int64
-	changes         []string
+	sent time.Duration
+	// isApplied is set once the store has executed a write. The next three fields describe that.
+	isApplied bool
+	appliedAt time.Duration
+	revision  int64
+	changes   []string
+	// isWithheld is set if a step has already shown the response.
+	isWithheld bool
 }
 
 // applied returns a step only if the client has stopped waiting. Otherwise, the step comes with the response.
@@ -34,6 +38,7 @@ func (n *narrator) applied(f Applied, now time.Duration) (s Step, isLate bool) {
 	if !isAwaited {
 		p = &progress{}
 	}
+	p.isApplied = true
 	p.appliedAt = now
 	p.revision, p.changes = describeRevision(f.Events)
 	n.leases.apply(f)
@@ -53,19 +58,43 @@ const minWait = 250 * time.Millisecond
 func (n *narrator) returned(f Returned, now time.Duration) (s Step, ok bool) {
 	p := cmp.Or(n.calls[f.Request], &progress{sent: now})
 	delete(n.calls, f.Request)
-	if renewal, ok := f.Body.(kv.LeaseKeepAliveRequest); ok && n.leases.noteRenewal(renewal.ID, f.Response, now) {
+	renewal, isRenewal := f.Body.(kv.LeaseKeepAliveRequest)
+	isRoutine := isRenewal && n.leases.noteRenewal(renewal.ID, f.Response, now)
+	isInBackground := f.Source == ""
+	if isRoutine && isInBackground {
 		return Step{}, false
 	}
 
-	if f.Err == nil {
-		s = n.responseStep(f, p)
+	if p.isWithheld {
+		s = f.step(figure.Row{Kind: figure.PushRow, Title: "gets the slow response"})
 	} else {
-		s = n.errorStep(f, p)
+		s = n.resultStep(f, p)
 	}
 	if waited := now - p.sent; waited >= minWait {
 		s.Waited = waited
 	}
 	return s, true
+}
+
+// withheld shows a response in the order in which the store has produced it.
+func (n *narrator) withheld(f Withheld) Step {
+	p := cmp.Or(n.calls[f.Request], &progress{})
+	p.isWithheld = true
+	s := n.resultStep(Returned(f), p)
+	s.Title = "with a slow response:"
+	return s
+}
+
+func (n *narrator) resultStep(f Returned, p *progress) (s Step) {
+	if f.Err == nil {
+		s = n.responseStep(f, p)
+	} else {
+		s = n.errorStep(f, p)
+	}
+	if f.Mismatch != nil {
+		s.Mismatch = new(figure.Mismatch(*f.Mismatch, n.leases.name))
+	}
+	return s
 }
 
 // requestStep describes a request and what it has changed.
@@ -84,9 +113,6 @@ const MaxPairs = 8
 func (n *narrator) responseStep(f Returned, p *progress) Step {
 	s := n.requestStep(f.Request, p)
 	s.Member = 0 // any member would have given this response
-	if f.Mismatch != nil {
-		s.Mismatch = new(figure.Mismatch(*f.Mismatch, n.leases.name))
-	}
 
 	switch r := f.Response.(type) {
 	case nil:
@@ -120,7 +146,7 @@ func (n *narrator) errorStep(f Returned, p *progress) Step {
 	s.Status = "error"
 	s.Response = FormatError(f.Err)
 	s.Tone = figure.Unknown
-	if p.appliedAt > 0 {
+	if p.isApplied {
 		s.Response += "; but it was executed at " + formatTime(p.appliedAt)
 	} else {
 		s.Kind = figure.PendingRow

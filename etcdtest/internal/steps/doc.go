@@ -1,8 +1,7 @@
 // Package steps describes what the clients of a test have done and experienced.
 //
 // A [Step] is a request with its result, something that happens to a watch, or an event such as a fault. A [Recorder]
-// collects the [Fact]s of a run and derives the steps from them. Package hazard analyzes the same facts. Explore
-// records facts too, but words its own steps, which also describe the moves of a schedule.
+// collects the [Fact]s of a run and derives the steps from them. Package hazard analyzes the same facts.
 //
 // # Long runs
 //

@@ -99,6 +99,8 @@ type (
 		// IsStale is set for a read that missed a committed write.
 		IsStale bool
 	}
+	// Withheld means that a response has been produced, but won't reach its client until a later Returned.
+	Withheld Returned
 	// Opened means that a call succeeded in opening a stream.
 	Opened struct{ *Request }
 
@@ -107,6 +109,8 @@ type (
 		Lease   kv.LeaseID
 		Events  []kv.Event
 		IsFault bool
+		// Cause explains an early end, or is "".
+		Cause string
 	}
 
 	// WatchRequested means that a client asked for a watcher.
@@ -132,6 +136,8 @@ type (
 	// Closed means that a client was closed or its process crashed. It isn't recorded for clients in other processes.
 	Closed struct{ Client string }
 
+	// Deviated means that Explore departs from the default order, which the next step shows.
+	Deviated struct{}
 	// Noted is a fault or another event that only matters to the reader.
 	Noted struct {
 		Step Step
@@ -144,6 +150,8 @@ type (
 func (Sent) content()           {}
 func (Applied) content()        {}
 func (Returned) content()       {}
+func (Withheld) content()       {}
+func (Deviated) content()       {}
 func (Opened) content()         {}
 func (Expired) content()        {}
 func (WatchRequested) content() {}

@@ -130,7 +130,7 @@ func (t *Leases) expired(f Expired) Step {
 	l := t.lease(f.Lease)
 	l.hasEnded = true
 
-	s := Event(fmt.Sprintf("lease %s expires, %s", l.name, l.formatRenewal()))
+	s := Event(fmt.Sprintf("lease %s expires, %s", l.name, cmp.Or(f.Cause, l.formatRenewal())))
 	s.Client = l.client
 	s.Source = l.source
 	s.IsFault = f.IsFault

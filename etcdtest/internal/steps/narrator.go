@@ -14,6 +14,8 @@ type narrator struct {
 	// cited holds the facts whose steps must not be folded.
 	cited map[FactID]bool
 	list  List
+	// isDeviation is set from a Deviated until the next step.
+	isDeviation bool
 
 	leases *Leases
 	// calls and watchers hold those that have not ended. The value of a watcher is set once it has been created.
@@ -35,6 +37,8 @@ func (n *narrator) tell(id FactID, f Fact) bool {
 	s.At = f.At
 	s.Fact = id
 	s.IsCited = n.cited[id]
+	s.IsFault = s.IsFault || n.isDeviation
+	n.isDeviation = false
 	n.shorten(&s)
 	if n.onStep != nil {
 		n.onStep(s)
@@ -60,6 +64,8 @@ func (n *narrator) stepFor(fact Fact) (Step, bool) {
 		return n.applied(f, fact.At)
 	case Returned:
 		return n.returned(f, fact.At)
+	case Withheld:
+		return n.withheld(f), true
 	case Expired:
 		return n.leases.expired(f), true
 	case WatchRequested:
@@ -72,6 +78,8 @@ func (n *narrator) stepFor(fact Fact) (Step, bool) {
 		return Aside(fmt.Sprintf("a goroutine touches %s with token %d", f.Resource, f.Token), f.Source), true
 	case Noted:
 		return n.noted(f), true
+	case Deviated:
+		n.isDeviation = true
 	case Closed:
 	default:
 		panic(fmt.Sprintf("steps: unexpected fact %T", f))

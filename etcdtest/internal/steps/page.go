@@ -132,7 +132,7 @@ func (r Report) writeHistory(w *markup.Writer) {
 		w.Printf(`<li id="step-%d" class="k-%s k-%s%s%s">`,
 			i+1, s.Kind, side, textIf(s.IsFault, " fault"), textIf(r.Hazard.cites(s), " cited"))
 		s.writeCall(w, i+1)
-		s.writeOutcome(w, r.IsSchedule)
+		s.writeOutcome(w)
 		w.Printf("</li>\n")
 	}
 	w.Printf("</ol></div>\n")
@@ -167,7 +167,7 @@ func (s Step) writeCall(w *markup.Writer, number int) {
 }
 
 // writeOutcome writes the middle column, which shows what a step did to the store.
-func (s Step) writeOutcome(w *markup.Writer, marksStaleReads bool) {
+func (s Step) writeOutcome(w *markup.Writer) {
 	switch {
 	case s.Mismatch != nil || s.Revision != 0:
 		w.Printf(`<div class="k-outcome">`)
@@ -176,7 +176,7 @@ func (s Step) writeOutcome(w *markup.Writer, marksStaleReads bool) {
 		w.Printf("</div>")
 	case s.ReadAt != 0:
 		w.Printf(`<div class="k-outcome k-unchanged"><span>read at <span class="k-revision%s">%d</span></span></div>`,
-			textIf(marksStaleReads, " k-stale"), s.ReadAt)
+			textIf(s.Tone == figure.Stale, " k-stale"), s.ReadAt)
 	case s.Note != "" || s.Kind == figure.WriteRow:
 		w.Printf(`<div class="k-outcome k-unchanged">%s</div>`, cmp.Or(s.Note, "no new revision"))
 	case s.Kind != figure.PendingRow:
