@@ -3,77 +3,147 @@ package raftsim
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/castaway-kv/castaway/internal/english"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim/action"
 )
 
-// describeHindrances returns clauses such as "; S1 S2 are down; S3 can't reach S4", for all that keeps the awaited
-// members from working with the leader, or with each other if there is none. The trace repeats a sentence for each
-// new reason, so the clauses contain nothing that changes often, such as an index.
-func (w *World) describeHindrances(awaited []raft.ID) string {
+// obstacle is one fact about why the cluster makes no progress: what it's waiting for, or a fault that's in the way.
+// Because the trace reports each new obstacle, none contains anything that changes often, such as an index.
+type obstacle struct {
+	kind obstacleKind
+	// others contains the receivers of a faulty link, or the new voters of a joint configuration.
+	members, others []raft.ID
+}
+
+type obstacleKind int
+
+const (
+	noObstacle obstacleKind = iota
+
+	// What a membership change can wait for.
+	awaitsOwnEntry
+	awaitsCatchUp
+	awaitsTransfer
+	awaitsMajority
+	awaitsJointMajority
+
+	// The states of members.
+	memberDown
+	memberPaused
+	memberStalled
+	memberIsolated
+	memberOnSlowDisk
+	memberRecovering
+	memberLagging
+
+	// The faults of a link.
+	blockedLink
+	flappingLink
+	lossyLink
+	slowLink
+
+	// The states of the whole cluster.
+	lossyNetwork
+	noLeader
+)
+
+func (o obstacle) equal(other obstacle) bool {
+	return o.kind == other.kind && slices.Equal(o.members, other.members) && slices.Equal(o.others, other.others)
+}
+
+// describeObstacles returns a clause for each obstacle, such as "S1 S2 are down; S3 can't reach S4".
+func (w *World) describeObstacles(obstacles []obstacle) string {
+	var clauses []string
+	for _, o := range obstacles {
+		clauses = append(clauses, w.describeObstacle(o))
+	}
+	return strings.Join(clauses, "; ")
+}
+
+func (w *World) describeObstacle(o obstacle) string {
+	members, others := raft.Names(o.members), raft.Names(o.others)
+	are := members + english.Plural(len(o.members), " is ", " are ")
+	return map[obstacleKind]string{
+		awaitsOwnEntry:      "until " + members + " has committed an entry of its term",
+		awaitsCatchUp:       "until " + members + english.Plural(len(o.members), " has", " have") + " caught up",
+		awaitsTransfer:      "until the transfer to " + members + " has ended",
+		awaitsMajority:      "for " + english.Plural(len(o.members), "", "a majority of ") + members,
+		awaitsJointMajority: "for a majority of " + members + " and one of " + others,
+		memberDown:          are + "down",
+		memberPaused:        are + "paused",
+		memberStalled:       are + "stalled",
+		memberIsolated:      are + "isolated",
+		memberOnSlowDisk:    are + "on a slow disk",
+		memberRecovering:    are + "recovering lost entries",
+		memberLagging:       are + "lagging behind",
+		blockedLink:         members + " can't reach " + others,
+		flappingLink:        members + " can only sometimes reach " + others,
+		lossyLink:           members + " can lose messages to " + others,
+		slowLink:            members + " can only slowly reach " + others,
+		lossyNetwork:        fmt.Sprintf("the network drops %v of the messages", w.config.Network.Drop),
+		noLeader:            "there is no leader",
+	}[o.kind]
+}
+
+// hindrances returns everything that keeps the awaited members from working with the leader, or with each other if
+// there is none.
+func (w *World) hindrances(awaited []raft.ID) []obstacle {
 	var leader raft.State
 	if h := w.resolveTarget(action.Leader); h != nil {
 		leader = h.core().State()
 	}
 
-	text := w.describeHindrancesWith(leader, awaited)
-	if text == "" && leader.ID == 0 {
-		return "; there is no leader"
+	found := w.hindrancesWith(leader, awaited)
+	if len(found) == 0 && leader.ID == 0 {
+		return []obstacle{{kind: noLeader}}
 	}
-	return text
+	return found
 }
 
-// describeHindrancesWith is describeHindrances for the given leader, which is zero for none. It may return "".
-func (w *World) describeHindrancesWith(leader raft.State, awaited []raft.ID) (text string) {
+// hindrancesWith is hindrances for the given leader, which is zero for none. The result may be empty.
+func (w *World) hindrancesWith(leader raft.State, awaited []raft.ID) (found []obstacle) {
 	ids := selectIDs(w.MemberIDs(), func(id raft.ID) bool { return id == leader.ID || slices.Contains(awaited, id) })
 
-	describe := func(state string, applies func(raft.ID) bool) {
+	add := func(state obstacleKind, applies func(raft.ID) bool) {
 		if list := selectIDs(ids, applies); len(list) > 0 {
-			text += fmt.Sprintf("; %s %s %s", raft.Names(list), english.Plural(len(list), "is", "are"), state)
+			found = append(found, obstacle{kind: state, members: list})
 		}
 	}
 	// Nothing else matters about a member in one of these states.
-	exclude := func(state string, applies func(raft.ID) bool) {
-		describe(state, applies)
+	exclude := func(state obstacleKind, applies func(raft.ID) bool) {
+		add(state, applies)
 		ids = slices.DeleteFunc(ids, applies)
 	}
-	exclude("down", func(id raft.ID) bool { return w.host(id).replica == nil })
-	exclude("paused", func(id raft.ID) bool { return w.host(id).paused })
-	exclude("stalled", func(id raft.ID) bool { return w.host(id).stalled })
-	exclude("isolated", w.hasNoLink)
+	exclude(memberDown, func(id raft.ID) bool { return w.host(id).replica == nil })
+	exclude(memberPaused, func(id raft.ID) bool { return w.host(id).paused })
+	exclude(memberStalled, func(id raft.ID) bool { return w.host(id).stalled })
+	exclude(memberIsolated, w.hasNoLink)
 
-	text += w.describeLinks(ids, leader.ID)
-	describe("on a slow disk", func(id raft.ID) bool { return w.host(id).slowDisk.Factor > 1 })
-	describe("recovering lost entries", func(id raft.ID) bool { return w.host(id).core().State().Lost.Index > 0 })
-	describe("lagging behind", func(id raft.ID) bool {
+	found = append(found, w.faultyLinks(ids, leader.ID)...)
+	add(memberOnSlowDisk, func(id raft.ID) bool { return w.host(id).slowDisk.Factor > 1 })
+	add(memberRecovering, func(id raft.ID) bool { return w.host(id).core().State().Lost.Index > 0 })
+	add(memberLagging, func(id raft.ID) bool {
 		return leader.Members.IsVoter(id) && w.host(id).core().Last().Index < leader.MembersAt
 	})
-	if drop := w.config.Network.Drop; drop > 0 {
-		text += fmt.Sprintf("; the network drops %v of the messages", drop)
+	if w.config.Network.Drop > 0 {
+		found = append(found, obstacle{kind: lossyNetwork})
 	}
-	return text
+	return found
 }
 
 // hasNoLink reports whether lasting partitions separate member id from all others, in both directions.
 func (w *World) hasNoLink(id raft.ID) bool {
 	ids := w.MemberIDs()
 	return len(ids) > 1 && !slices.ContainsFunc(ids, func(other raft.ID) bool {
-		return other != id && (w.describeLink(id, other) != blockedLink || w.describeLink(other, id) != blockedLink)
+		return other != id && (w.linkFault(id, other) != blockedLink || w.linkFault(other, id) != blockedLink)
 	})
 }
 
-// The faults of a link, as words between its sender and its receiver.
-const (
-	blockedLink  = "can't reach"
-	flappingLink = "can only sometimes reach"
-	lossyLink    = "can lose messages to"
-	slowLink     = "can only slowly reach"
-)
-
-// describeLink returns the worst fault of a link, or "" if it has none.
-func (w *World) describeLink(from, to raft.ID) string {
+// linkFault returns the worst fault of a link, or noObstacle.
+func (w *World) linkFault(from, to raft.ID) obstacleKind {
 	link := w.network.Override(from, to)
 	usual := &w.config.Network
 	switch {
@@ -82,24 +152,24 @@ func (w *World) describeLink(from, to raft.ID) string {
 	case w.network.IsBlocked(from, to):
 		return blockedLink
 	case link == nil:
-		return ""
+		return noObstacle
 	case link.Drop > usual.Drop:
 		return lossyLink
 	case link.Latency.Max > usual.Latency.Max, link.PacketLoss > usual.PacketLoss,
 		link.Bandwidth > 0 && (usual.Bandwidth == 0 || link.Bandwidth < usual.Bandwidth):
 		return slowLink
 	}
-	return ""
+	return noObstacle
 }
 
-// describeLinks returns clauses for the faulty links among ids: only for those of the leader, unless that is 0. Senders
-// with the same fault towards the same receivers share a clause.
-func (w *World) describeLinks(ids []raft.ID, leader raft.ID) (text string) {
-	for _, fault := range []string{blockedLink, flappingLink, lossyLink, slowLink} {
+// faultyLinks returns the faults of the links among ids: only those of the leader, unless that is 0. Senders with the
+// same fault toward the same receivers share an obstacle.
+func (w *World) faultyLinks(ids []raft.ID, leader raft.ID) (found []obstacle) {
+	for _, fault := range []obstacleKind{blockedLink, flappingLink, lossyLink, slowLink} {
 		receivers := func(from raft.ID) []raft.ID {
 			return selectIDs(ids, func(to raft.ID) bool {
 				matters := leader == 0 || leader == from || leader == to
-				return matters && from != to && w.describeLink(from, to) == fault
+				return matters && from != to && w.linkFault(from, to) == fault
 			})
 		}
 
@@ -110,11 +180,11 @@ func (w *World) describeLinks(ids []raft.ID, leader raft.ID) (text string) {
 			}
 			senders := selectIDs(ids, func(other raft.ID) bool { return slices.Equal(receivers(other), to) })
 			if from == senders[0] {
-				text += fmt.Sprintf("; %s %s %s", raft.Names(senders), fault, raft.Names(to))
+				found = append(found, obstacle{fault, senders, to})
 			}
 		}
 	}
-	return text
+	return found
 }
 
 // selectIDs returns the IDs that satisfy a condition.

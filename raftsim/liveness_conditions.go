@@ -43,7 +43,10 @@ func (w *World) describeFaults() (text string) {
 			text += "; " + raft.Name(id) + " has a wrong clock"
 		}
 	}
-	return text + w.describeHindrancesWith(raft.State{}, members)
+	for _, o := range w.hindrancesWith(raft.State{}, members) {
+		text += "; " + w.describeObstacle(o)
+	}
+	return text
 }
 
 // deadlineExemption returns a reason why the time of the action.Settle was too short for a verdict, or "".

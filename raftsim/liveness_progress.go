@@ -287,7 +287,7 @@ func (w *World) describePendingChange() string {
 		return raft.Name(t.leader) + " leads and is no voter any more"
 	case slices.ContainsFunc(w.MemberIDs(), hasFault): // a change may have to wait for that member
 	case len(w.operator.changes) > 0:
-		return fmt.Sprintf("the change `%v` waits %s", w.operator.changes[0], w.describeObstacle())
+		return fmt.Sprintf("the change `%v` waits %s", w.operator.changes[0], w.describeObstacles(w.changeObstacles()))
 	case w.safety.IsReconfiguring():
 		return "the configuration is still changing"
 	}

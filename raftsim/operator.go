@@ -2,11 +2,8 @@ package raftsim
 
 import (
 	"errors"
-	"fmt"
 	"slices"
-	"strings"
 
-	"github.com/castaway-kv/castaway/internal/english"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/trace"
@@ -26,8 +23,8 @@ type operator struct {
 	retryAt unit.Time
 	// startedAt is when the simulated operator began the current membership change.
 	startedAt unit.Time
-	// lastObstacle is the last reported reason why a membership change is blocked, kept to avoid repeating it.
-	lastObstacle string
+	// reported is the last reported reason why a membership change is blocked, kept to avoid repeating it.
+	reported []obstacle
 }
 
 const (
@@ -151,7 +148,7 @@ func (w *World) dropSupersededChange() {
 			o.changes = slices.Delete(o.changes, i+1, i+2)
 			o.ticket = 0
 			o.startedAt = w.now
-			o.lastObstacle = ""
+			o.reported = nil
 			return
 		}
 	}
@@ -163,37 +160,41 @@ func (w *World) traceObstacle() {
 	if w.now < o.startedAt+operatorTimeout || w.isChangeComplete(o.changes[0]) {
 		return
 	}
-	// A sentence that only lacks the last clauses of the previous one gives no new reason.
-	if text := w.describeObstacle(); !strings.HasPrefix(o.lastObstacle+";", text+";") {
-		o.lastObstacle = text
-		w.emit(trace.Event{Kind: trace.ReconfigureBlocked, Action: o.changes[0], Err: errors.New(text)})
+
+	// A list that only lacks the last obstacles of the previous one gives no new reason.
+	found := w.changeObstacles()
+	if !slices.EqualFunc(found, o.reported[:min(len(found), len(o.reported))], obstacle.equal) {
+		o.reported = found
+		reason := errors.New(w.describeObstacles(found))
+		w.emit(trace.Event{Kind: trace.ReconfigureBlocked, Action: o.changes[0], Err: reason})
 	}
 }
 
-// describeObstacle describes what the current membership change is waiting for.
-func (w *World) describeObstacle() string {
+// changeObstacles returns what the current membership change is waiting for, followed by the faults that delay it.
+func (w *World) changeObstacles() []obstacle {
+	awaiting := func(kind obstacleKind, members, others []raft.ID) []obstacle {
+		return append([]obstacle{{kind, members, others}}, w.hindrances(slices.Concat(members, others))...)
+	}
+
 	c := w.newestConfig()
 	if leader := w.resolveTarget(action.Leader); leader != nil {
 		s := leader.core().State()
 		c = s.Members
 		switch lagging := laggingLearners(&s); {
 		case s.Last.Term < s.Term:
-			return fmt.Sprintf("until %s has committed an entry of its term", raft.Name(s.ID))
+			return []obstacle{{kind: awaitsOwnEntry, members: []raft.ID{s.ID}}}
 		case s.Commit < s.MembersAt:
 		case len(lagging) > 0:
-			verb := english.Plural(len(lagging), "has", "have")
-			return fmt.Sprintf("until %s %s caught up", raft.Names(lagging), verb) + w.describeHindrances(lagging)
+			return awaiting(awaitsCatchUp, lagging, nil)
 		case s.TransferTo != 0:
-			return fmt.Sprintf("until the transfer to %s has ended", raft.Name(s.TransferTo)) +
-				w.describeHindrances([]raft.ID{s.TransferTo})
+			return awaiting(awaitsTransfer, []raft.ID{s.TransferTo}, nil)
 		}
 	}
 
-	text := "for " + english.Plural(len(c.Voters), "", "a majority of ") + raft.Names(c.Voters)
 	if c.Joint() {
-		text = fmt.Sprintf("for a majority of %s and one of %s", raft.Names(c.Outgoing), raft.Names(c.Voters))
+		return awaiting(awaitsJointMajority, c.Outgoing, c.Voters)
 	}
-	return text + w.describeHindrances(slices.Concat(c.Outgoing, c.Voters))
+	return awaiting(awaitsMajority, c.Voters, nil)
 }
 
 // laggingLearners returns the learners that hold up their promotion by leader: those that have not acknowledged the
@@ -279,7 +280,7 @@ func (w *World) finishChange() {
 	o.changes = o.changes[1:]
 	o.ticket = 0
 	o.startedAt = w.now
-	o.lastObstacle = ""
+	o.reported = nil
 }
 
 // execReconfigure creates any new members of membership change a, and queues a for the simulated operator.
