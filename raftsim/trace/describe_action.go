@@ -384,19 +384,16 @@ func formatMember(t action.Target) string {
 	return t.String()
 }
 
-// formatGroup returns "S1 S2". It has no "and", which would blur the two sides in "between S1 S2 and S3".
+// formatGroup returns "S1", "S1 and S2", or "S1, S2 and S3".
 func formatGroup(group []action.Target) string {
 	var names []string
 	for _, t := range group {
 		names = append(names, formatMember(t))
 	}
-	if slices.Contains(group, action.Leader) {
-		return english.List(names) // "S1 the leader" would read as one member
-	}
-	return strings.Join(names, " ")
+	return english.List(names)
 }
 
-// formatGroupWithVerb returns a group as the start of a sentence: "S1 is" or "S1 S2 are".
+// formatGroupWithVerb returns a group as the start of a sentence: "S1 is" or "S1 and S2 are".
 func formatGroupWithVerb(group []action.Target) string {
 	return formatGroup(group) + english.Plural(len(group), " is", " are")
 }
@@ -406,7 +403,7 @@ func formatOtherSide(group []action.Target) string {
 	return cmp.Or(formatGroup(group), "the other members")
 }
 
-// formatDirection says which links a network action changes, such as "from S1 to S2 S3".
+// formatDirection says which links a network action changes, such as "from S1 to S2 and S3".
 func formatDirection(from, to []action.Target, oneWay bool) string {
 	if len(from) == 0 && len(to) == 0 {
 		return "between all members"
@@ -415,6 +412,16 @@ func formatDirection(from, to []action.Target, oneWay bool) string {
 	first := cmp.Or(formatGroup(from), "all members")
 	if oneWay {
 		return "from " + first + " to " + formatOtherSide(to)
+	}
+	if len(from) > 1 && len(to) == 1 {
+		return "between " + formatGroup(to) + " and each of " + first
+	}
+	if len(from) > 1 {
+		// In "between S1 and S2 and S3 and S4", nobody could tell where the first side ends.
+		return "from " + first + " to " + formatOtherSide(to) + ", and back,"
+	}
+	if len(to) > 1 {
+		return "between " + first + " and each of " + formatGroup(to)
 	}
 	return "between " + first + " and " + formatOtherSide(to)
 }
