@@ -8,6 +8,7 @@ import (
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
+	"github.com/castaway-kv/castaway/linearize/internal/format"
 )
 
 // eventType says whether a history line is a call or one of the three kinds of return. The names are Jepsen's.
@@ -231,7 +232,7 @@ func (b *fileBuilder) addReturn(r *record, i int, kind eventType) {
 
 	switch message = cmp.Or(b.takeError(r, e), message); {
 	case kind == eventFail:
-		e.Err = parseError(cmp.Or(message, "failed"))
+		e.Err = parseError(cmp.Or(message, format.ErrNoMessage.Error()))
 	case kind == eventInfo && message != "":
 		e.Err = errors.New(message)
 	}
@@ -306,7 +307,7 @@ func (b *fileBuilder) takeError(r *record, e *Entry) string {
 
 // parseError returns an error with the message text. It restores the sentinels that checkers test with errors.Is.
 func parseError(text string) error {
-	for _, known := range []error{kv.ErrCompacted, kv.ErrFutureRevision} {
+	for _, known := range []error{kv.ErrCompacted, kv.ErrFutureRevision, format.ErrNoMessage} {
 		if text == known.Error() {
 			return known
 		}

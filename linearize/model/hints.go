@@ -2,6 +2,7 @@ package model
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -11,6 +12,7 @@ import (
 	"github.com/castaway-kv/castaway/internal/minimize"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/linearize/history"
+	"github.com/castaway-kv/castaway/linearize/internal/format"
 )
 
 // Limits on the search for hints, which suggest how a violation might be due to a mistake in recording the history.
@@ -280,8 +282,7 @@ func (t *hintSearch) failedOpHints() []string {
 	for k, i := range failed {
 		e := &t.entries[i]
 		names[k] = fmt.Sprintf("operation %d (client %s: %s)", t.historyIndices[i], e.Name, e.DescribeCall())
-		// "failed" is the reader's placeholder for a missing error message.
-		if why := e.Err; why != nil && why.Error() != "failed" {
+		if why := e.Err; why != nil && !errors.Is(why, format.ErrNoMessage) {
 			names[k] += fmt.Sprintf(", which failed with %v,", why)
 		}
 	}
