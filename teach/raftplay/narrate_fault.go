@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"unicode"
 
 	"github.com/castaway-kv/castaway/internal/english"
@@ -227,10 +228,24 @@ func NameProperty(property string) (name string) {
 // Title names a move in the lab's story. The common moves have a short title, such as "Cut off S1 and S2". The others
 // have the sentence of the trace, such as "The clock of S3 runs 50% fast".
 func Title(a action.Action) string {
-	if title := cmp.Or(shortTitle(a), clientTitle(a)); title != "" {
-		return title
+	if IntentOf(a) != (Intent{}) {
+		return Clause(a) // it begins with a client's name, which stays as it was typed
 	}
-	return english.Capitalize(display.Clip(trace.DescribeAction(a)))
+	return english.Capitalize(Clause(a))
+}
+
+// Clause returns the title of an action as it appears in the middle of a sentence: "crash S1", or "S1 resumes".
+func Clause(a action.Action) string {
+	switch request := a.(type) {
+	case action.StartWatch:
+		return DisplayName(request.Client) + " " + IntentOf(a).String()
+	case action.Invoke:
+		return DisplayName(request.Client) + " " + IntentOf(a).String()
+	}
+	if command := cmp.Or(shortTitle(a), clientTitle(a)); command != "" {
+		return strings.ToLower(command[:1]) + command[1:] // it begins with a verb
+	}
+	return display.Clip(trace.DescribeAction(a))
 }
 
 // shortTitle returns the title of a common move on members or their messages, or "" for any other action.
@@ -293,10 +308,6 @@ func clientTitle(a action.Action) string {
 		return "Pause " + a.Client
 	case action.ResumeClient:
 		return "Wake " + a.Client + " up"
-	case action.StartWatch:
-		return DisplayName(a.Client) + " watches " + NameSpan(a.Watch.Span)
-	case action.Invoke:
-		return DisplayName(a.Client) + " " + describeIntent(a.Request)
 	case action.When:
 		f, ok := a.Action.(action.RequestFault)
 		if !ok || f.Fault != action.Drop || f.Client == "" {
@@ -310,36 +321,51 @@ func clientTitle(a action.Action) string {
 	return ""
 }
 
-// describeIntent returns what a client does with a request, as the predicate of a title: "writes sushi".
-func describeIntent(request kv.Request) string {
+// Intent is what a client does with a request or a watch, such as "writes" and "sushi".
+type Intent struct{ Verb, Object string }
+
+func (i Intent) String() string { return i.Verb + " " + i.Object }
+
+// IntentOf returns the intent of a request or a watch, and the zero Intent for any other action.
+func IntentOf(a action.Action) Intent {
+	switch a := a.(type) {
+	case action.StartWatch:
+		return Intent{"watches", NameSpan(a.Watch.Span)}
+	case action.Invoke:
+		return requestIntent(a.Request)
+	}
+	return Intent{}
+}
+
+func requestIntent(request kv.Request) Intent {
 	switch r := request.(type) {
 	case kv.PutRequest:
 		if r.IgnoreValue {
-			return "writes " + Quote(r.Key) + " again"
+			return Intent{"writes", Quote(r.Key) + " again"}
 		}
-		return "writes " + namePair(r.Key, r.Value)
+		return Intent{"writes", namePair(r.Key, r.Value)}
 	case kv.RangeRequest:
 		if r.Serializable {
-			return "reads " + NameSpan(r.Span) + " from one member’s copy"
+			return Intent{"reads", NameSpan(r.Span) + " from one member’s copy"}
 		}
-		return "reads " + NameSpan(r.Span)
+		return Intent{"reads", NameSpan(r.Span)}
 	case kv.DeleteRangeRequest:
-		return "deletes " + NameSpan(r.Span)
+		return Intent{"deletes", NameSpan(r.Span)}
 	case kv.TxnRequest:
 		if len(r.Compare) > 0 {
-			return "tries a compare-and-swap"
+			return Intent{"tries", "a compare-and-swap"}
 		}
-		return "sends a transaction"
+		return Intent{"sends", "a transaction"}
 	case kv.LeaseGrantRequest:
-		return "asks for a lease"
+		return Intent{"asks for", "a lease"}
 	case kv.LeaseRevokeRequest:
-		return "revokes a lease"
+		return Intent{"revokes", "a lease"}
 	case kv.LeaseKeepAliveRequest:
-		return "renews a lease"
+		return Intent{"renews", "a lease"}
 	case kv.LeaseTimeToLiveRequest:
-		return "asks how long a lease has left"
+		return Intent{"asks", "how long a lease has left"}
 	case kv.CompactRequest:
-		return "discards old revisions"
+		return Intent{"discards", "old revisions"}
 	}
-	return "sends a request"
+	return Intent{"sends", "a request"}
 }
