@@ -71,7 +71,7 @@ export function Board({ lesson }: { lesson: Lesson }) {
 }
 
 /** Returns the name of a request, such as "Read at S2". */
-const withMember = (move: Move) => `${move.short.replace(" the plan", "")} at ${move.member}`;
+const withMember = (move: Move) => move.request?.label ?? move.text;
 
 /** Returns the messages that hang in the air while time stands still. */
 function hangingMessages({ view, isPlaying }: Lesson): Message[] {

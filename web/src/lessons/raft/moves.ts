@@ -25,29 +25,33 @@ export interface Move {
   /** Its name on the member's menu or the client's card, and its name anywhere else. */
   short: string;
   text: string;
+  /** A request's name on the client's menu, which includes the member, and its `text` without the member. */
+  request?: { label: string; text: string };
 }
 
 export function parseMove(id: string, level?: Level): Move {
   const [verb = "", ...words] = id.split(" ");
   const member = words.at(-1) ?? "";
   const [client = "", value] = words;
-  if (verb === "read")
-    return {
-      id,
-      icon: verb,
-      member,
-      client,
-      short: "Read the plan",
-      text: `Let ${client} read at ${member}`,
-    };
+  const request = (icon: IconName, short: string, label: string, text: string): Move => ({
+    id,
+    icon,
+    member,
+    client,
+    short,
+    text: `${text} at ${member}`,
+    request: { label: `${label} at ${member}`, text },
+  });
+  if (verb === "read") return request(verb, "Read the plan", "Read", `Let ${client} read`);
 
   if (verb === "write") {
     const isSideDish = level?.clients.some((c) =>
       c.writes?.some((w) => w.value === value && w.key !== "lunch"),
     );
-    const [short, text] = isSideDish ? ["Add", "add"] : ["Write", "write"];
-    const sentence = `Let ${client} ${text} ${value} at ${member}`;
-    return { id, icon: verb, member, client, short: `${short} ${value}`, text: sentence };
+    const [short, text] = isSideDish
+      ? [`Add ${value}`, `add ${value}`]
+      : [`Write ${value}`, `write ${value}`];
+    return request(verb, short, short, `Let ${client} ${text}`);
   }
 
   const [icon, short, text] = verbs[verb] ?? ["play", id, id];
@@ -57,8 +61,8 @@ export function parseMove(id: string, level?: Level): Move {
 /** Returns the name of a move in a level or a recording. A replay may send a request to another member. */
 export function describeMove(id: string, page: Page, level: Level | undefined, isReplay = false): string {
   if (!level) return page.marks?.[Number(id)] ?? "";
-  const { text, client } = parseMove(id, level);
-  return isReplay && client ? text.replace(/ at \w+$/, "") : text;
+  const { text, request } = parseMove(id, level);
+  return isReplay && request ? request.text : text;
 }
 
 /** Returns moves as a parameter of a link, in the form that `castaway grade` reads. */
