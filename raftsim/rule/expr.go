@@ -17,9 +17,15 @@ const maxLength = 400
 // IsStatement reports whether text begins like a statement for Parse.
 func IsStatement(text string) bool { return strings.HasPrefix(text, "rule ") }
 
+// Cut returns the two parts of a statement `rule NAME EXPRESSION`, without checking them.
+func Cut(statement string) (name, expression string) {
+	name, expression, _ = strings.Cut(strings.TrimPrefix(statement, "rule "), " ")
+	return name, expression
+}
+
 // Parse reads a statement `rule NAME EXPRESSION`.
 func Parse(statement string) (*Rule, Func, error) {
-	name, text, _ := strings.Cut(strings.TrimPrefix(statement, "rule "), " ")
+	name, text := Cut(statement)
 	r, err := Find(name)
 	if err != nil {
 		return nil, nil, err

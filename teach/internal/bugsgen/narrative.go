@@ -9,6 +9,7 @@ import (
 
 	"github.com/castaway-kv/castaway/examples"
 	"github.com/castaway-kv/castaway/raftsim/bugs"
+	"github.com/castaway-kv/castaway/raftsim/rule"
 	"github.com/castaway-kv/castaway/teach/internal/bugpage"
 	"github.com/castaway-kv/castaway/teach/internal/markdown"
 )
@@ -17,6 +18,17 @@ import (
 type knownBug struct {
 	bugs.Bug
 	Page *bugpage.Page
+}
+
+// RuleName and RuleExpression return the parts of the `rule` statement that injects the bug.
+func (b knownBug) RuleName() string {
+	name, _ := rule.Cut(b.Statement)
+	return name
+}
+
+func (b knownBug) RuleExpression() string {
+	_, expression := rule.Cut(b.Statement)
+	return expression
 }
 
 // LabSteps returns the steps under the wrong rule, up to the violation at which the lab ends the run.

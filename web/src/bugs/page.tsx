@@ -150,7 +150,7 @@ function LabLinks({ name, page, run, at }: { name: string; page: Page; run: Run;
   // The last step leads to the violation, even if that is only detected later, as one of Liveness is.
   const moment = at === run.steps.at(-1)?.at ? end : Math.min(at, end);
   const bug = bugs.find((b) => b.name === name);
-  const [, rule, expression] = bug?.statement?.match(/^rule (\S+) (.*)/) ?? [];
+  const rule = bug?.rule;
   return (
     <div class="lab-links">
       <a class="primary-button" href={pageUrl("lab", `${page.sandbox}&goal=bug`)}>
@@ -159,8 +159,8 @@ function LabLinks({ name, page, run, at }: { name: string; page: Page; run: Run;
       <a class="link-button" href={pageUrl("lab", `${run.link}&at=${moment / 1e9}s`)}>
         Open in the lab
       </a>
-      {rule && expression && (
-        <a class="link-button" href={rulesUrl({ only: rule, [rule]: expression })}>
+      {rule && (
+        <a class="link-button" href={rulesUrl({ only: rule.name, [rule.name]: rule.expression })}>
           Edit the rule
         </a>
       )}

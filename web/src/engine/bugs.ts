@@ -7,8 +7,8 @@ export interface Bug {
   summary: string;
   /** The property that the bug violates. */
   violates: string;
-  /** The `rule` statement that injects the bug, if it is one of the blanks of Figure 2. */
-  statement?: string;
+  /** The wrong rule that injects the bug, if it is one of the blanks of Figure 2. */
+  rule?: { name: string; expression: string };
 }
 
 /** All known bugs, ordered by topic. */
@@ -22,7 +22,7 @@ export const bugs: readonly Bug[] = [
     name: "vote-cleared-in-term",
     summary: "A member forgets its vote when it begins to follow a leader of the same term, and votes again.",
     violates: "ElectionSafety",
-    statement: "rule forget-vote request.term >= my.term",
+    rule: { name: "forget-vote", expression: "request.term >= my.term" },
   },
   {
     name: "vote-two-writes",
@@ -33,19 +33,19 @@ export const bugs: readonly Bug[] = [
     name: "duplicate-vote-counted",
     summary: "A candidate counts replies instead of voters, so a duplicated reply counts twice.",
     violates: "ElectionSafety",
-    statement: "rule count-vote reply.term == my.term",
+    rule: { name: "count-vote", expression: "reply.term == my.term" },
   },
   {
     name: "stale-vote-counted",
     summary: "A candidate counts a vote that it got in an earlier term.",
     violates: "ElectionSafety",
-    statement: "rule count-vote not alreadyCounted",
+    rule: { name: "count-vote", expression: "not alreadyCounted" },
   },
   {
     name: "uptodate-by-length",
     summary: "The longer log wins an election, even if its last entry has an older term.",
     violates: "LeaderCompleteness",
-    statement: "rule up-to-date candidate.lastIndex >= my.lastIndex",
+    rule: { name: "up-to-date", expression: "candidate.lastIndex >= my.lastIndex" },
   },
   {
     name: "prevote-deadlock",
@@ -61,7 +61,7 @@ export const bugs: readonly Bug[] = [
     name: "commit-old-term",
     summary: "An entry of an earlier term counts as committed once it is on a majority.",
     violates: "LeaderCompleteness",
-    statement: "rule leader-commit true",
+    rule: { name: "leader-commit", expression: "true" },
   },
   {
     name: "heartbeat-truncates",
@@ -72,13 +72,13 @@ export const bugs: readonly Bug[] = [
     name: "truncate-without-conflict",
     summary: "Every append removes all entries after it, so a late copy of an old message deletes newer ones.",
     violates: "CommittedIsDurable",
-    statement: "rule truncate true",
+    rule: { name: "truncate", expression: "true" },
   },
   {
     name: "prev-term-unchecked",
     summary: "A follower accepts entries if it has any entry at prevLogIndex, whatever its term.",
     violates: "LogMatching",
-    statement: "rule consistent true",
+    rule: { name: "consistent", expression: "true" },
   },
   {
     name: "conflict-tail-kept",
@@ -89,19 +89,19 @@ export const bugs: readonly Bug[] = [
     name: "commit-past-verified",
     summary: "A follower commits as many entries as its leader, including some that were never compared with the leader's log.",
     violates: "StateMachineSafety",
-    statement: "rule follower-commit leaderCommit",
+    rule: { name: "follower-commit", expression: "leaderCommit" },
   },
   {
     name: "quorum-miscounted",
     summary: "Half of the voters count as a majority.",
     violates: "CommittedIsDurable",
-    statement: "rule quorum votes >= members / 2",
+    rule: { name: "quorum", expression: "votes >= members / 2" },
   },
   {
     name: "ack-own-tail",
     summary: "A follower acknowledges the end of its own log, including entries that the leader never sent.",
     violates: "CommittedIsDurable",
-    statement: "rule acknowledge my.lastIndex",
+    rule: { name: "acknowledge", expression: "my.lastIndex" },
   },
   {
     name: "rollback-on-follow",
