@@ -15,6 +15,7 @@ import (
 	"github.com/castaway-kv/castaway/internal/seedtest"
 	"github.com/castaway-kv/castaway/internal/seedtest/gotest"
 	"github.com/castaway-kv/castaway/internal/syntax"
+	"github.com/castaway-kv/castaway/raftsim/scenario"
 )
 
 // maxFurtherTime limits each search for more than the first failure, and maxReports the failures that get a full
@@ -372,5 +373,5 @@ func describeDivergence(a, b []string) string {
 // actionLines returns the lines of a scenario that schedule an action.
 func actionLines(text string) []string {
 	lines := strings.Split(text, "\n")
-	return slices.DeleteFunc(lines, func(line string) bool { return !strings.HasPrefix(line, "at ") })
+	return slices.DeleteFunc(lines, func(line string) bool { return scenario.TimeOf(line) < 0 })
 }

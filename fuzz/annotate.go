@@ -8,6 +8,7 @@ import (
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/scenario"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 )
 
@@ -17,38 +18,34 @@ func (c *Case) Annotated() string {
 	notes := c.annotate()
 	at := 0 // the index of the next action
 	var text strings.Builder
-	for line := range strings.Lines(c.String()) {
-		line = strings.TrimSuffix(line, "\n")
-		isAction := strings.HasPrefix(line, "at ")
-		isEnd := strings.HasPrefix(line, "run ")
+	for line := range c.Draft().Statements() {
+		isAction := line.Action != nil
+		isEnd := line.Keyword == "run"
 		// The notes from before the first action get a line of their own, once.
 		if first := formatComment(notes.atStart); first != "" && (isAction || isEnd) {
-			text.WriteString(strings.TrimPrefix(first, " ") + "\n")
+			fmt.Fprintln(&text, scenario.Statement{Comment: first})
 			notes.atStart = nil
 		}
 
 		switch {
 		case isAction:
-			line += formatComment(notes.byAction[at])
+			line.Comment = formatComment(notes.byAction[at])
 			at++
 		case isEnd:
-			line += formatComment(notes.atEnd)
+			line.Comment = formatComment(notes.atEnd)
 		}
-		text.WriteString(line + "\n")
+		fmt.Fprintln(&text, line)
 	}
 	return text.String()
 }
 
-// formatComment joins notes into a trailing "# …" comment for a scenario line, eliding the middle of a long list.
+// formatComment joins notes into a comment for a scenario line, eliding the middle of a long list.
 func formatComment(notes []string) string {
 	const limit = 4
 	if len(notes) > limit {
 		notes = slices.Concat(notes[:limit/2], []string{"…"}, notes[len(notes)-limit/2:])
 	}
-	if len(notes) == 0 {
-		return ""
-	}
-	return " # " + strings.Join(notes, "; ")
+	return strings.Join(notes, "; ")
 }
 
 // annotations holds the notes that Case.Annotated adds to a scenario: what happened before the first action, after

@@ -46,7 +46,7 @@ run 5s
 
 // A long comment is reduced to its beginning and its end.
 func TestComment(t *testing.T) {
-	if got := formatComment([]string{"a", "b", "c", "d", "e", "f"}); got != " # a; b; …; e; f" {
+	if got := formatComment([]string{"a", "b", "c", "d", "e", "f"}); got != "a; b; …; e; f" {
 		t.Error(got)
 	}
 	if got := formatComment(nil); got != "" {

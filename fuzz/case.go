@@ -45,7 +45,10 @@ func (c *Case) Text() (string, error) {
 }
 
 // String formats c as a scenario. It prints Go type names for the parts that a scenario can't express.
-func (c *Case) String() string { return scenario.Describe(&c.Config, c.Length, c.Bug) }
+func (c *Case) String() string { return c.Draft().String() }
+
+// Draft returns the statements that String consists of.
+func (c *Case) Draft() scenario.Draft { return scenario.DraftOf(&c.Config, c.Length, c.Bug) }
 
 // Digest returns a hash of the case's scenario text in 16 hexadecimal digits, which identifies the case.
 func (c *Case) Digest() string {

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/castaway-kv/castaway/kv/lease"
@@ -37,11 +36,9 @@ func ScenarioConfig(s *scenario.Scenario) raftsim.Config {
 	if s.Bug() != "" {
 		return c // the bug shows only with the timing for which the scenario was made
 	}
-	for statement := range s.Lines() {
-		if strings.HasPrefix(statement, "timing ") {
-			c.Timing.MinTTL = cmp.Or(c.Timing.MinTTL, lease.MinTTL(time.Duration(c.Timing.Election.Min))) // as in etcd
-			return c
-		}
+	if s.Has("timing") {
+		c.Timing.MinTTL = cmp.Or(c.Timing.MinTTL, lease.MinTTL(time.Duration(c.Timing.Election.Min))) // as in etcd
+		return c
 	}
 
 	c.Timing = etcdTiming

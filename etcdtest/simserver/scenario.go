@@ -86,23 +86,28 @@ func (c *Cluster) snapshotRun(after unit.Time) savedRun {
 
 // write writes the run as a scenario.
 func (r *savedRun) write(out io.Writer) error {
-	settings, err := scenario.Write(&r.config, r.length, r.config.Bug)
-	if err != nil {
+	if _, err := scenario.Write(&r.config, r.length, r.config.Bug); err != nil {
 		return err
 	}
 
-	// The actions go between the settings and their last line.
-	runLine := strings.LastIndex(settings, "\nrun ") + 1
 	b := bufio.NewWriter(out)
-	_, _ = b.WriteString(settings[:runLine]) // Flush returns the errors of b
-	if _, err := b.ReadFrom(r.older); err != nil {
-		return err
+	for statement := range scenario.DraftOf(&r.config, r.length, r.config.Bug).Statements() {
+		if statement.Keyword == "run" {
+			if err := r.writeActions(b); err != nil {
+				return err
+			}
+		}
+		_, _ = b.WriteString(statement.String() + "\n") // Flush returns the errors of b
 	}
+	return b.Flush()
+}
+
+func (r *savedRun) writeActions(b *bufio.Writer) error {
+	_, err := b.ReadFrom(r.older)
 	for _, a := range r.recent {
 		_, _ = b.WriteString(scenario.FormatScheduled(&r.config.Network, a) + "\n")
 	}
-	_, _ = b.WriteString(settings[runLine:])
-	return b.Flush()
+	return err
 }
 
 // WriteScenario writes a scenario that repeats the run so far to the same hash, without the real clients. It includes
@@ -166,13 +171,13 @@ func (c *Cluster) ScenarioSince(after unit.Time) (Update, error) {
 		return Update{}, errTooLongToFollow
 	}
 
-	// The first batch can begin before the time after. Each line begins with "at TIME".
+	// The first batch can begin before the time after.
 	older, err := io.ReadAll(r.older)
 	if err != nil {
 		return Update{}, err
 	}
 	for line := range strings.Lines(string(older)) {
-		if at, _ := unit.ParseTime(strings.SplitN(line, " ", 3)[1]); at > after {
+		if scenario.TimeOf(line) > after {
 			text.WriteString(line)
 		}
 	}

@@ -2,13 +2,13 @@ package shrink
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/castaway-kv/castaway/fuzz"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/random"
+	"github.com/castaway-kv/castaway/raftsim/scenario"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
@@ -145,43 +145,38 @@ func (s *Shrinker) removeConfigWords() {
 		return // user code would be lost in a round trip through scenario text
 	}
 
-	// Line 0 is the version header.
-	for i := 1; !s.isDone && i < s.Lines(); i++ {
-		for s.removeWordsInLine(i) {
+	for i := 0; !s.isDone && i < len(s.Best.Draft().Setup); i++ {
+		for s.shortenSetting(i) {
 		}
 	}
 }
 
-// removeWordsInLine tries to delete line i of the scenario text, or up to three consecutive words of that line. It
-// reports whether a deletion preserved the failure.
-func (s *Shrinker) removeWordsInLine(i int) bool {
-	lines := strings.Split(s.Best.String(), "\n")
-	words := strings.Fields(lines[i])
+// shortenSetting tries to delete setting i of the scenario, or a few of its words. It reports whether a deletion
+// preserved the failure.
+func (s *Shrinker) shortenSetting(i int) bool {
+	draft := s.Best.Draft()
 	// Other passes shrink these lines, or they must stay.
-	kept := []string{"bug", "client", "at", "run", "pin", "seed", "max-steps"}
-	if len(words) == 0 || slices.Contains(kept, words[0]) {
+	kept := []string{"bug", "client", "pin", "seed", "max-steps"}
+	if i >= len(draft.Setup) || slices.Contains(kept, draft.Setup[i].Keyword) {
 		return false
 	}
 
-	if s.tryText(slices.Concat(lines[:i], lines[i+1:])) {
+	setting := draft.Setup[i]
+	if s.tryDraft(draft.WithoutSetting(setting)) {
 		return true
 	}
-	// With fewer words, a rule would be another one.
-	for from := 1; from < len(words) && words[0] != "rule"; from++ {
-		for until := from + 1; until <= min(from+3, len(words)); until++ {
-			fewer := strings.Join(slices.Concat(words[:from], words[until:]), " ")
-			if s.tryText(slices.Concat(lines[:i], []string{fewer}, lines[i+1:])) {
-				return true
-			}
+	for shorter := range setting.Shortenings() {
+		if s.tryDraft(draft.WithSetting(shorter)) {
+			return true
 		}
 	}
 	return false
 }
 
-// tryText parses lines as a scenario. If the scenario fails and is shorter than s.Best, the smallest failing case so
-// far, it replaces s.Best and tryText returns true.
-func (s *Shrinker) tryText(lines []string) bool {
-	x, err := fuzz.Parse(strings.Join(lines, "\n"))
+// tryDraft parses a draft. If the scenario fails and is shorter than s.Best, the smallest failing case so far, it
+// replaces s.Best and tryDraft returns true.
+func (s *Shrinker) tryDraft(draft scenario.Draft) bool {
+	x, err := fuzz.Parse(draft.String())
 	// The text lacks these settings.
 	x.CrossCheck = s.Best.CrossCheck
 	x.Clones = s.Best.Clones

@@ -107,8 +107,8 @@ func (b *Violation) write(w *markup.Writer, s *scenario.Scenario, evidence []tra
 
 	if s != nil {
 		w.Printf("<h2>Steps to reproduce</h2>\n<table class=\"steps\">\n")
-		for step, comment := range s.Lines() {
-			w.Printf("<tr><td><code>%s</code></td><td>%s</td></tr>\n", step, comment)
+		for step := range s.Statements() {
+			w.Printf("<tr><td><code>%s</code></td><td>%s</td></tr>\n", step.Text(), step.FullComment())
 		}
 		w.Printf("</table>\n")
 	}

@@ -207,9 +207,7 @@ func parseAtStatement(r *parser) (string, error) {
 }
 
 // formatAt returns the line that schedules d.
-func (d parsedAction) formatAt(at unit.Time) string {
-	return "at " + at.String() + " " + d.canonicalText()
-}
+func (d parsedAction) formatAt(at unit.Time) string { return d.statementAt(at).Text() }
 
 // parseRunStatement reads the rest of `run TIME`, which sets the virtual duration of the run.
 func parseRunStatement(r *parser) (text string, err error) {

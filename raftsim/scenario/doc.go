@@ -15,6 +15,8 @@
 // including edits by the playground, and [Scenario.Format] returns it in canonical form. [Run] executes the scenario
 // and checks the client history. [Write] is the inverse of Parse: it turns a configuration into a scenario.
 //
+// No other package takes scenario text apart. [Scenario.Statements] yields the parsed lines, and a [Draft] edits them.
+//
 // Each line is one statement, selected by its first keyword. A statement can refer to a later line, such as an action
 // to a client, so lines are parsed in phases: member count, cluster settings, clients, schedule, expectations.
 // The [reference] describes every keyword.

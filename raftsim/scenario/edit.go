@@ -185,12 +185,15 @@ func (s *Scenario) injectBug() {
 // their text, joined by "; ".
 func (s *Scenario) Bug() string { return s.bug }
 
-// formatBug returns the lines that inject the bug with a name.
-func formatBug(name string) string {
-	if rule.IsStatement(name) {
-		return strings.ReplaceAll(name, bugs.Separator, "\n")
+// formatBug returns the statements that inject the bug with a name, which may be empty.
+func formatBug(name string) []string {
+	switch {
+	case name == "":
+		return nil
+	case rule.IsStatement(name):
+		return strings.Split(name, bugs.Separator)
 	}
-	return "bug " + name
+	return []string{"bug " + name}
 }
 
 // WithoutBug returns s without its `bug` or `rule` statements, so that no bug is injected.

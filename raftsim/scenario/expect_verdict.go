@@ -19,6 +19,16 @@ var verdicts = []string{
 	linearize.Linearizable.String(), linearize.Violation.String(), verdictExcused, linearize.Undecided.String(),
 }
 
+// isAboutVerdict reports whether the expectation with the given keyword says how the whole run will be judged.
+func isAboutVerdict(keyword string) bool { return keyword == "verdict" || keyword == "violated" }
+
+// ExpectsOtherVerdict reports whether s expects a violated property, or any verdict but "linearizable".
+func (s *Scenario) ExpectsOtherVerdict() bool {
+	return slices.ContainsFunc(s.expects, func(e expectStatement) bool {
+		return isAboutVerdict(e.keyword) && e.argument != linearize.Linearizable.String()
+	})
+}
+
 // parseExpectVerdict reads the rest of `expect verdict VERDICT`; see Result.VerdictName.
 func parseExpectVerdict(r *parser) (expectation, error) {
 	want, err := r.Choice("verdict", verdicts...)

@@ -65,7 +65,7 @@ func (s *Scenario) parseMember(text string) (action.Target, error) {
 		return action.Leader, nil
 	}
 	t, ok := memberByName(text)
-	if ok && (int(t) <= s.config.Members || slices.Contains(s.joining, t)) {
+	if ok && (s.anyMember || int(t) <= s.config.Members || slices.Contains(s.joining, t)) {
 		return t, nil
 	}
 

@@ -1,7 +1,6 @@
 package scenario
 
 import (
-	"iter"
 	"slices"
 	"strings"
 
@@ -43,8 +42,8 @@ type Scenario struct {
 	// joining lists the members added during the run. lastTime is the time of the last `at TIME` line parsed.
 	joining  []action.Target
 	lastTime unit.Time
-	// anyClient makes the parser accept any client name, even one that no `client` line declares.
-	anyClient bool
+	// anyClient and anyMember make the parser accept any name, even one that no line declares or adds.
+	anyClient, anyMember bool
 }
 
 // String returns the scenario's source text byte for byte, including comments and spacing.
@@ -71,29 +70,7 @@ func (s *Scenario) Format() string {
 }
 
 // canonicalLine returns the statement of line i with normalized spelling and spacing, or "" if it has none.
-func (s *Scenario) canonicalLine(i int) string {
-	l := &s.lines[i]
-	switch {
-	case i == 0:
-		return versionLine
-	case l.kind == nil:
-		return ""
-	case l.scheduled.action != nil:
-		return l.scheduled.formatAt(l.at)
-	}
-	return joinWords(l.kind.keyword, l.canonicalArgs)
-}
-
-// Lines yields each line's statement in canonical form and its comment without the #. Either can be empty.
-func (s *Scenario) Lines() iter.Seq2[string, string] {
-	return func(yield func(string, string) bool) {
-		for i, l := range s.lines {
-			if !yield(s.canonicalLine(i), strings.TrimSpace(strings.TrimLeft(l.comment, "#"))) {
-				return
-			}
-		}
-	}
-}
+func (s *Scenario) canonicalLine(i int) string { return s.statement(i).Text() }
 
 // Config returns the simulator configuration that runs s. It shares no memory with s.
 func (s *Scenario) Config() raftsim.Config {

@@ -19,8 +19,8 @@ const maxTypographicWords = 10
 // unquoted words with a curly quote, a long dash, or a no-break space that was probably meant as syntax. The character
 // becomes part of the word, so `expect absent ‘x’` tests the wrong key.
 //
-// Such words still parse because stored scenarios contain them. [Scenario.Format] and [Scenario.Lines] put them in
-// quotes, so call this method on the original.
+// Such words still parse because stored scenarios contain them. [Scenario.Format] and [Scenario.Statements] put them
+// in quotes, so call this method on the original.
 func (s *Scenario) TypographyChecks() (checks check.List) {
 	var found typographicWords
 	for i := range s.lines {

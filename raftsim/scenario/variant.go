@@ -140,9 +140,10 @@ func (l draftLine) kind() *statementKind {
 	return &statementKinds[i]
 }
 
-// time returns the time of an `at` line, and -1 for any other.
-func (l draftLine) time() unit.Time {
-	if keyword, rest := cutField(l.text); keyword == "at" {
+// TimeOf returns the time of a line that begins with `at TIME`, and -1 for any other. It's meant for text that's too
+// long to parse as a whole, and doesn't check the rest of the line.
+func TimeOf(line string) unit.Time {
+	if keyword, rest := cutField(line); keyword == "at" {
 		word, _ := cutField(rest)
 		if at, err := unit.ParseLongTime(word); err == nil {
 			return at
@@ -218,9 +219,9 @@ func applyChange(draft []draftLine, change draftLine) ([]draftLine, error) {
 	for at < len(draft) && strings.HasPrefix(draft[at].text, "#") { // the opening comment stays first
 		at++
 	}
-	changeTime := change.time()
+	changeTime := TimeOf(change.text)
 	for i, l := range draft {
-		if changeTime >= 0 && l.time() > changeTime {
+		if changeTime >= 0 && TimeOf(l.text) > changeTime {
 			break
 		}
 		if k := l.kind(); k != nil && k.phase <= kind.phase && k.keyword != "run" {

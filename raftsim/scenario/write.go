@@ -21,7 +21,7 @@ func Write(c *raftsim.Config, length unit.Time, bug string) (string, error) {
 	if w.unsupported != "" {
 		return "", fmt.Errorf("scenario: the language can't express %s", w.unsupported)
 	}
-	text := w.text.String()
+	text := w.draft.String()
 	// The text can still be invalid, for example if a value exceeds the parser's limits.
 	if _, err := ParseLong(text); err != nil {
 		return "", fmt.Errorf("scenario: the language can't express a part of the run: %w", err)
@@ -32,37 +32,41 @@ func Write(c *raftsim.Config, length unit.Time, bug string) (string, error) {
 // Describe is like Write, but never fails: it writes the Go type of a custom workload or state machine, so its result
 // may not parse.
 func Describe(c *raftsim.Config, length unit.Time, bug string) string {
-	return describe(c, length, bug).text.String()
+	return DraftOf(c, length, bug).String()
 }
 
-// describe formats configuration c as scenario text, and returns the printer that holds that text.
+// DraftOf is like Describe, but returns the statements.
+func DraftOf(c *raftsim.Config, length unit.Time, bug string) Draft {
+	return describe(c, length, bug).draft
+}
+
+// describe formats configuration c as statements, and returns the printer that holds them.
 func describe(c *raftsim.Config, length unit.Time, bug string) *printer {
 	w := &printer{defaults: raftsim.DefaultConfig(defaultMembers)}
-	w.writeLine(versionLine)
+	w.draft.Length = length
 	w.writeClusterSettings(c)
 	if c.Machine != nil {
 		w.writeLine("machine " + w.typeName("the state machine", c.Machine))
 	}
-	if bug != "" {
-		w.writeLine(formatBug(bug))
+	for _, statement := range formatBug(bug) {
+		w.writeLine(statement)
 	}
 
 	w.writeClients(c.Clients)
 	for _, s := range action.Sorted(c.Schedule) {
+		scheduled := parsedAction{action: s.Action}
 		// With a user's state machine the text can't be parsed anyway, so its commands need no exact encoding.
-		if x, ok := s.Action.(action.Invoke); ok && c.Machine != nil {
-			w.writeLine("at " + s.At.String() + " " + x.String())
-			continue
+		if _, isRequest := s.Action.(action.Invoke); !isRequest || c.Machine == nil {
+			scheduled.text = formatAction(&c.Network, s.Action)
 		}
-		w.writeLine(FormatScheduled(&c.Network, s))
+		w.draft.Timed = append(w.draft.Timed, scheduled.statementAt(s.At))
 	}
-	w.writeLine("run " + length.String())
 	return w
 }
 
 // printer writes a scenario line by line.
 type printer struct {
-	text     strings.Builder
+	draft    Draft
 	defaults raftsim.Config
 	// unsupported describes the first value with no scenario syntax, such as a custom workload, or is "".
 	unsupported string
@@ -75,7 +79,7 @@ func (w *printer) typeName(label string, x any) string {
 	return name
 }
 
-func (w *printer) writeLine(words string) { w.text.WriteString(words + "\n") }
+func (w *printer) writeLine(words string) { w.draft.Setup = append(w.draft.Setup, NewStatement(words)) }
 
 // writeChanged writes the statements with the given keywords, each only if c differs from the defaults in it.
 func (w *printer) writeChanged(c *raftsim.Config, keywords ...string) {
@@ -171,11 +175,11 @@ func (w *printer) writeClients(clients []raftsim.Client) {
 
 	for i := 0; i < len(clients); {
 		words := w.formatClient(clients[i])
-		w.text.WriteString("client ")
+		var names []string
 		for ; i < len(clients) && w.formatClient(clients[i]) == words; i++ {
-			w.text.WriteString(clients[i].Name + " ")
+			names = append(names, clients[i].Name)
 		}
-		w.writeLine(words)
+		w.writeLine(joinWords("client", joinWords(names...), words))
 	}
 }
 

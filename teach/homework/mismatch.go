@@ -3,10 +3,8 @@ package homework
 import (
 	"slices"
 	"strconv"
-	"strings"
 
 	"github.com/castaway-kv/castaway/raftsim/scenario"
-	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // mismatch explains why run is not an attempt at task, or returns "" if it is one. Both must have the same cluster,
@@ -19,27 +17,27 @@ func mismatch(task, run *scenario.Scenario) string {
 	wanted, wantedActions := canonicalLines(task)
 	found, foundActions := canonicalLines(run)
 	for _, line := range wanted {
-		if !slices.Contains(found, line) {
-			return "the task has " + strconv.Quote(line) + ", but this run " + describeCounterpart(found, line)
+		if !slices.ContainsFunc(found, line.Equal) {
+			return "the task has " + strconv.Quote(line.Text()) + ", but this run " + describeCounterpart(found, line)
 		}
 	}
 	for _, line := range found {
-		if !slices.Contains(wanted, line) {
-			return "this run has " + strconv.Quote(line) + ", but the task does not"
+		if !slices.ContainsFunc(wanted, line.Equal) {
+			return "this run has " + strconv.Quote(line.Text()) + ", but the task does not"
 		}
 	}
 	if task.Config().Seed != run.Config().Seed { // with `benign` the seed has no line, but it still names the student
 		return "its seed is not that of the task"
 	}
-	if !slices.Equal(wanted, found) { // random choices depend on the position of a client
+	if !slices.EqualFunc(wanted, found, scenario.Statement.Equal) { // random choices depend on the position of a client
 		return "its clients or pins are not in the order of the task"
 	}
 
 	// The task's actions must be among those of the run, in the same order.
 	for _, line := range wantedActions {
-		i := slices.Index(foundActions, line)
+		i := slices.IndexFunc(foundActions, line.Equal)
 		if i < 0 {
-			return "the task has " + strconv.Quote(line) + ", but this run does not"
+			return "the task has " + strconv.Quote(line.Text()) + ", but this run does not"
 		}
 		foundActions = foundActions[i+1:]
 	}
@@ -48,28 +46,20 @@ func mismatch(task, run *scenario.Scenario) string {
 
 // describeCounterpart completes the message "the task has LINE, but this run …". It quotes the line in runLines with
 // the same keyword as line, or else returns "does not".
-func describeCounterpart(runLines []string, line string) string {
-	word, _, _ := strings.Cut(line, " ")
+func describeCounterpart(runLines []scenario.Statement, line scenario.Statement) string {
 	for _, other := range runLines {
 		// A scenario can have many client and pin lines, so the keyword does not identify a counterpart.
-		if strings.HasPrefix(other, word+" ") && word != "client" && word != "pin" {
-			return "has " + strconv.Quote(other)
+		if other.Keyword == line.Keyword && line.Keyword != "client" && line.Keyword != "pin" {
+			return "has " + strconv.Quote(other.Text())
 		}
 	}
 	return "does not"
 }
 
-// canonicalLines formats sc canonically, and splits the lines into the `at` lines (schedule) and all others (cluster).
-func canonicalLines(sc *scenario.Scenario) (cluster, schedule []string) {
-	c := sc.Config()
-	for line := range strings.SplitSeq(scenario.Describe(&c, unit.Second, sc.Bug()), "\n") {
-		if strings.HasPrefix(line, "at ") {
-			schedule = append(schedule, line)
-		} else {
-			cluster = append(cluster, line)
-		}
-	}
-	return cluster, schedule
+// canonicalLines returns the statements that describe the cluster of sc, and those of its actions, in canonical form.
+func canonicalLines(sc *scenario.Scenario) (cluster, schedule []scenario.Statement) {
+	draft := scenario.DraftOf(new(sc.Config()), sc.Length(), sc.Bug())
+	return draft.Setup, draft.Timed
 }
 
 // goalConditions returns sc's `goal` lines without their descriptions, which don't affect the grade.

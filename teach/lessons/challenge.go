@@ -4,13 +4,13 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/castaway-kv/castaway/examples"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raftsim/bugs"
 	"github.com/castaway-kv/castaway/raftsim/check"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/teach/homework"
 )
 
@@ -44,30 +44,21 @@ func buildChallenge(b *bugs.Bug) (*scenario.Scenario, error) {
 	}
 
 	// The example's actions are the solution, and its other settings make the task.
-	var setup, actions string
-	for line := range example.Lines() {
-		switch word, _, _ := strings.Cut(line, " "); word {
-		case "", "expect", "run":
-		case "at":
-			actions += line + "\n"
-		case "bug":
-			setup += "bug " + b.Code() + "\n"
-		default:
-			setup += line + "\n"
-		}
-	}
 	goal := "One rule of this cluster is wrong. Make it violate " + b.Violates + "."
-	setup += fmt.Sprintf("run 60s\ngoal %s is violated %s\nhint %s\n",
-		kv.Quote(goal), b.Violates, kv.Quote(b.Violates+" means: "+check.Meaning(b.Violates)))
+	draft := example.Draft().WithoutComments().WithoutKeywords("expect").
+		WithSetting(scenario.NewStatement("bug "+b.Code())).
+		With(scenario.NewStatement(fmt.Sprintf("goal %s is violated %s", kv.Quote(goal), b.Violates)),
+			hint(b.Violates+" means: "+check.Meaning(b.Violates)))
+	draft.Length = 60 * unit.Second
 	if example.Config().Benign {
-		setup += "hint 'Tied elections are not the bug: timeouts are not random here. Make a member time out.'\n"
+		draft = draft.With(hint("Tied elections are not the bug: timeouts are not random here. Make a member time out."))
 	}
 
-	task, err := scenario.Parse(setup)
+	task, err := draft.WithoutKeywords("at").Parse()
 	if err != nil {
 		return nil, err
 	}
-	solution, err := scenario.Parse(setup + actions)
+	solution, err := draft.Parse()
 	if err != nil {
 		return nil, err
 	}
@@ -83,3 +74,5 @@ func buildChallenge(b *bugs.Bug) (*scenario.Scenario, error) {
 	}
 	return task, nil
 }
+
+func hint(text string) scenario.Statement { return scenario.NewStatement("hint " + kv.Quote(text)) }

@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"github.com/castaway-kv/castaway/raftsim/scenario"
-	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/teach/internal/markdown"
 	"github.com/castaway-kv/castaway/teach/level"
 	"github.com/castaway-kv/castaway/teach/raftplay"
@@ -69,45 +68,19 @@ func (l *Lesson) opening(changes []string) (string, error) {
 		return "", err
 	}
 
-	end := s.Length()
+	draft := s.Draft()
 	if marks := s.Marks(); len(marks) > 0 {
-		end = marks[0].At
+		draft.Length = marks[0].At
 	}
-	lines := slices.DeleteFunc(statements(s), func(line string) bool {
-		return timeOf(line) >= end || hasPrefix(line, "run")
-	})
-	return strings.Join(append(lines, "run "+end.String()), "\n"), nil
+	return draft.Without(func(l scenario.Statement) bool { return l.At >= draft.Length }).String(), nil
 }
 
 // Variant returns the scenario of a Raft lesson with some changes, and without its expectations. See
 // [scenario.Scenario.WithChanges].
 func (l *Lesson) Variant(changes []string) (*scenario.Scenario, error) {
-	lines := slices.DeleteFunc(statements(l.Scenario), func(line string) bool { return hasPrefix(line, "expect") })
-	s, err := scenario.Parse(strings.Join(lines, "\n"))
+	s, err := l.Scenario.Draft().WithoutComments().Without(scenario.Statement.IsExpectation).Parse()
 	if err != nil {
 		return nil, err
 	}
 	return s.WithChanges(changes)
-}
-
-func statements(s *scenario.Scenario) (lines []string) {
-	for line := range s.Lines() {
-		if line != "" {
-			lines = append(lines, line)
-		}
-	}
-	return lines
-}
-
-// hasPrefix reports whether a statement begins with the given words.
-func hasPrefix(line, words string) bool { return strings.HasPrefix(line+" ", words+" ") }
-
-// timeOf returns the time of a statement that begins with "at", and -1 for any other.
-func timeOf(line string) unit.Time {
-	rest, isTimed := strings.CutPrefix(line, "at ")
-	word, _, _ := strings.Cut(rest, " ")
-	if at, err := unit.ParseTime(word); isTimed && err == nil {
-		return at
-	}
-	return -1
 }

@@ -247,17 +247,17 @@ func (p *position) link() (string, error) {
 }
 
 // labCaption explains a run with a wrong rule to a learner who opens it in the lab.
-const labCaption = "at 0s say 'This cluster has only the rules from the lesson. " +
-	"The lab reports the first moment at which it is unsafe, which may be before your moves.'"
+const labCaption = "This cluster has only the rules from the lesson. " +
+	"The lab reports the first moment at which it is unsafe, which may be before your moves."
 
 // LabLink returns the URL fragment, without its #, that opens the scenario of a lesson in the lab at the given time.
 func LabLink(text string, at unit.Time) (string, error) {
-	hasWrongRule := strings.Contains(text, "\nrule ") || strings.Contains(text, "\nbug ")
-	if hasWrongRule && !strings.Contains(text, " say ") {
-		text = strings.Replace(text, "\nat ", "\n"+labCaption+"\nat ", 1)
-	}
-
 	s, err := scenario.Parse(text)
+	if err == nil && s.Bug() != "" && len(s.Captions()) == 0 {
+		draft := s.Draft()
+		draft.Timed = slices.Insert(draft.Timed, 0, scenario.CaptionAt(0, labCaption))
+		s, err = draft.Parse()
+	}
 	if err != nil {
 		return "", err
 	}

@@ -47,9 +47,8 @@ func readPlayableVariants(t testing.TB, path string) []scenario.Variant {
 // checkPlayable returns an error if s has anything that playOnEtcd does not imitate. The checks list what is allowed,
 // so they refuse a new statement, setting or action until somebody adds it.
 func checkPlayable(s *scenario.Scenario) error {
-	for statement := range s.Lines() {
-		keyword, _, _ := strings.Cut(statement, " ")
-		if keyword != "" && !slices.Contains(playableStatements, keyword) {
+	for statement := range s.Statements() {
+		if statement.Keyword != "" && !slices.Contains(playableStatements, statement.Keyword) {
 			return fmt.Errorf("%s: use only the statements %s", statement, strings.Join(playableStatements, ", "))
 		}
 	}

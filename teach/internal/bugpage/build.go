@@ -3,12 +3,14 @@ package bugpage
 import (
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/link"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/teach/internal/markdown"
 )
 
@@ -31,7 +33,11 @@ func Build(narrative *markdown.Narrative, scenarioText string) (*Page, error) {
 		rightErr = fmt.Errorf("under the right rule: %w", rightErr)
 	}
 
-	p.Sandbox, err = linkTo(sandbox(scenarioText))
+	s, err := scenario.Parse(scenarioText)
+	if err != nil {
+		return nil, err
+	}
+	p.Sandbox, err = linkTo(sandbox(s))
 	return p, errors.Join(wrongErr, rightErr, err)
 }
 
@@ -94,42 +100,42 @@ func unbroken(text string) string { return strings.ReplaceAll(text, " = ", "\u00
 // RightScenario returns a bug's scenario with the same faults, but without the bug. An fsync that lies is the bug
 // itself, so it goes too.
 func RightScenario(text string) string {
-	return keepLines(text, func(words []string) bool {
-		return words[0] != "bug" && words[0] != "expect" && !slices.Contains(words, "lose-sync")
-	})
+	s, err := scenario.Parse(text)
+	if err != nil {
+		return text // running it reports the error
+	}
+	return s.Draft().WithoutComments().WithoutKeywords("bug", "expect").Without(func(l scenario.Statement) bool {
+		_, losesSync := action.Innermost(l.Action).(action.LoseSync)
+		return losesSync
+	}).String()
 }
 
 // sandboxSettings give all messages and all syncs the same duration. Otherwise a lucky follower could be enough to
 // trigger a bug, before the reader has done anything.
-const sandboxSettings = "network latency 2ms\ndisk write 20us sync 1ms\nrun 60s\n"
-
-// clusterSettings are the statements that a sandbox takes from a bug's scenario.
-var clusterSettings = []string{"castaway", "bug", "members", "rules", "batch", "snapshots", "clocks", "step-budget"}
-
-// workloadLimit matches a setting that makes a client stop.
-var workloadLimit = regexp.MustCompile(` (requests|rounds) \d+`)
-
-// sandbox returns a scenario with the cluster and the bug of a bug's scenario, busy clients, and no faults.
-func sandbox(text string) string {
-	cluster := keepLines(text, func(words []string) bool { return slices.Contains(clusterSettings, words[0]) })
-	clients := keepLines(text, func(words []string) bool {
-		return words[0] == "client" && !slices.Contains(words, "manual")
-	})
-	if clients == "" {
-		clients = "client A B cas-counter counter think 100ms..300ms timeout 300ms\n"
-	}
-	return cluster + workloadLimit.ReplaceAllString(clients, "") + sandboxSettings
+var sandboxSettings = []scenario.Statement{
+	scenario.NewStatement("network latency 2ms"), scenario.NewStatement("disk write 20us sync 1ms"),
 }
 
-// keepLines returns the statements of a scenario whose words satisfy keep, without comments.
-func keepLines(text string, keep func(words []string) bool) (kept string) {
-	for line := range strings.Lines(text) {
-		line, _, _ = strings.Cut(line, "#")
-		if words := strings.Fields(line); len(words) > 0 && keep(words) {
-			kept += strings.TrimSpace(line) + "\n"
+// clusterSettings are the statements that a sandbox takes from a bug's scenario.
+var clusterSettings = []string{"bug", "members", "rules", "batch", "snapshots", "clocks", "step-budget"}
+
+// sandbox returns a scenario with the cluster and the bug of a bug's scenario, busy clients, and no faults.
+func sandbox(s *scenario.Scenario) string {
+	draft := scenario.Draft{Length: 60 * unit.Second}
+	var clients []scenario.Statement
+	for _, l := range s.Draft().WithoutComments().Setup {
+		declaresWorkload := func(c raftsim.Client) bool { return !c.Manual && l.Declares(c.Name) }
+		if slices.Contains(clusterSettings, l.Keyword) {
+			draft = draft.With(l)
+		} else if slices.ContainsFunc(s.Config().Clients, declaresWorkload) {
+			clients = append(clients, l.WithoutLimit())
 		}
 	}
-	return kept
+
+	if clients == nil {
+		clients = append(clients, scenario.NewStatement("client A B cas-counter counter think 100ms..300ms timeout 300ms"))
+	}
+	return draft.With(clients...).With(sandboxSettings...).String()
 }
 
 // linkTo returns the URL fragment, without "#", that opens a scenario in the lab.

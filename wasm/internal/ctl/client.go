@@ -6,11 +6,13 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/watch"
+	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/wasm/internal/shell"
 )
 
@@ -51,14 +53,26 @@ type Client struct {
 	Endpoints string
 	// OnTxn, if set, gets the result of each txn command that was sent. It returns a note on the response, or "".
 	OnTxn func(context.Context, kv.TxnRequest, kv.TxnResponse, error) string
+	// OnCall, if set, is told of each run of etcdctl whose arguments are valid, just before it first needs a member.
+	// job is the shell's number for the command line.
+	OnCall func(job int, c Call)
 	// lastLease is the ID of the lease that `lease grant` has created last.
 	lastLease atomic.Int64
+}
+
+// Call describes one run of etcdctl.
+type Call struct {
+	// Command is the subcommand, such as "put" or "member add".
+	Command string
+	// Action is the first request or watch, without a client or a member. It's nil if the command sends neither.
+	Action   action.Action
+	IsInLoop bool
 }
 
 // NewSession starts a shell in which etcdctl is c. emit is as in [shell.Config].
 func (c *Client) NewSession(emit func(shell.Event)) *shell.Session {
 	etcdctl := func(ctx context.Context, p *shell.Process) int {
-		return (&call{Process: p, client: c, backend: c.Backend}).run(ctx)
+		return (&call{Process: p, client: c, backend: c.Backend, announced: new(sync.Once)}).run(ctx)
 	}
 	return shell.NewSession(shell.Config{
 		Etcdctl: etcdctl, Emit: emit, Sleep: c.sleep, Subcommands: append(root.childNames(), "compact"),
@@ -77,6 +91,9 @@ const (
 	exitWatchCanceled = 5
 	exitBadArguments  = 128
 )
+
+// ErrUnlikeEtcd begins every error that etcdctl itself would never print, such as one about a limit of this terminal.
+var ErrUnlikeEtcd = errors.New("castaway")
 
 // exitError is an error with an exit status other than exitFailure, or with a note.
 type exitError struct {
@@ -120,6 +137,18 @@ type call struct {
 	hints []shell.Note
 	// lease is the lease that the command names, if any.
 	lease kv.LeaseID
+	// announced makes sure that Client.OnCall hears of the call only once.
+	announced *sync.Once
+}
+
+// announce tells Client.OnCall that the command is about to send its first request or watch, which may be nil.
+func (c *call) announce(first action.Action) {
+	if c.client.OnCall == nil {
+		return
+	}
+	c.announced.Do(func() {
+		c.client.OnCall(c.Job(), Call{strings.Join(c.command.path()[1:], " "), first, c.IsInLoop()})
+	})
 }
 
 // run executes the command, prints its error and notes, and returns its exit status.
@@ -146,7 +175,7 @@ func (c *call) run(ctx context.Context) int {
 		if note != (shell.Note{}) {
 			c.Note(note)
 		}
-		if strings.HasPrefix(err.Error(), "castaway: ") { // etcdctl itself has no such error
+		if errors.Is(err, ErrUnlikeEtcd) {
 			c.Unsupported()
 		}
 	}
@@ -168,7 +197,7 @@ func (c *call) dispatch(ctx context.Context) (err error) {
 		c.Printf("%s", cmd.help())
 		return nil
 	case cmd.refusal != "":
-		return fail(exitFailure, "castaway: %s", cmd.refusal)
+		return fail(exitFailure, "%w: %s", ErrUnlikeEtcd, cmd.refusal)
 	case cmd.isLocal:
 		return cmd.run(c, ctx)
 	case c.client.Cluster != nil:
@@ -210,6 +239,7 @@ const DefaultTimeout = 5 * time.Second
 
 // do sends a request whose response has the type R.
 func do[R kv.Response](ctx context.Context, c *call, request kv.Request) (R, error) {
+	c.announce(action.Invoke{Request: request})
 	ctx, cancel := c.withTimeout(ctx)
 	defer cancel()
 	response, err := c.backend.Do(ctx, request)

@@ -90,6 +90,7 @@ func (c *call) connect(members ...uint64) Backend {
 
 // clusterEndpoints returns the members in --endpoints. Without that flag, a client has all members as its endpoints.
 func (c *call) clusterEndpoints(ctx context.Context) (list []endpoint) {
+	c.announce(nil)
 	c.hints = nil // namedEndpoints has added them already
 	members := c.namedEndpoints()
 	if len(members) == 0 || c.isSet("cluster") {
@@ -105,6 +106,7 @@ func (c *call) clusterEndpoints(ctx context.Context) (list []endpoint) {
 }
 
 func (c *call) runMemberList(ctx context.Context) error {
+	c.announce(nil)
 	node, err := c.status(ctx)
 	if err != nil {
 		return err
@@ -174,7 +176,7 @@ func (c *call) runMoveLeader(ctx context.Context) error { return c.changeMember(
 func (c *call) changeMember(ctx context.Context, change Change, outcome string) error {
 	const naming = "name a member by its ID, such as 2, or by its name, such as S2"
 	if c.client.Cluster == nil {
-		return fail(exitFailure, "castaway: %s", oneMember)
+		return fail(exitFailure, "%w: %s", ErrUnlikeEtcd, oneMember)
 	}
 	if len(c.args) != 1 {
 		return fail(exitBadArguments, "%s needs 1 argument", c.command.name).explain(naming)
@@ -189,6 +191,7 @@ func (c *call) changeMember(ctx context.Context, change Change, outcome string) 
 		return fail(exitBadArguments, "bad member ID arg (%w), expecting ID in Hex", err).explain(naming)
 	}
 
+	c.announce(nil)
 	before, err := c.status(ctx)
 	if err == nil {
 		id, err = c.client.Cluster.Change(ctx, before.Member, change, id)

@@ -190,7 +190,7 @@ func (l *commandLine) add(f flag, text string) (err error) {
 
 	l.flags = append(l.flags, flagValue{f.name, fmt.Sprint(value)})
 	if len(l.flags) > maxFlags {
-		return fmt.Errorf("castaway: there are more than %d flags", maxFlags)
+		return fmt.Errorf("%w: there are more than %d flags", ErrUnlikeEtcd, maxFlags)
 	}
 	return nil
 }

@@ -106,7 +106,7 @@ func (c *call) runKeepAlive(ctx context.Context) error {
 
 	for response.TTL > 0 {
 		// Block makes the command a background job. Renew resets the shell's output limits, not the lease.
-		c.Block("renewing the lease")
+		c.Block(shell.RenewingLease)
 		c.Renew()
 		if err := c.print(response); err != nil {
 			return err

@@ -17,15 +17,6 @@ const (
 	sessionTTL kv.TTL = 60
 )
 
-// The states of a job of the command lock.
-const (
-	WaitingForLock = "waiting for the lock"
-	WaitingToLead  = "waiting to lead"
-	Leading        = "leading"
-	HoldingLock    = "holding the lock"
-	LostKey        = "lost its key"
-)
-
 // leaseSession is a lease that is renewed in the background. As in etcdctl, it is left to expire afterwards.
 type leaseSession struct {
 	lease kv.LeaseID
@@ -60,7 +51,7 @@ func (c *call) openSession(ctx context.Context, ttl kv.TTL) (*leaseSession, erro
 
 // awaitTurn joins a queue, and returns when no key is ahead of w's. Until then, the command is a job in the given
 // state. After an error, w has left the queue.
-func (c *call) awaitTurn(ctx context.Context, w *queue.Waiter, value, state string) (err error) {
+func (c *call) awaitTurn(ctx context.Context, w *queue.Waiter, value string, state shell.State) (err error) {
 	defer func() {
 		if err != nil {
 			_ = c.leave(ctx, w) // if that fails, the key expires with its lease
@@ -91,7 +82,9 @@ func (c *call) awaitTurn(ctx context.Context, w *queue.Waiter, value, state stri
 }
 
 // acquire is awaitTurn, followed by a read of w's key. expired is the error if its lease has expired meanwhile.
-func (c *call) acquire(ctx context.Context, w *queue.Waiter, value, state, expired string) (kv.RangeResponse, error) {
+func (c *call) acquire(
+	ctx context.Context, w *queue.Waiter, value string, state shell.State, expired string,
+) (kv.RangeResponse, error) {
 	if err := c.awaitTurn(ctx, w, value, state); err != nil {
 		return kv.RangeResponse{}, err
 	}
@@ -136,7 +129,7 @@ func (c *call) leave(ctx context.Context, w *queue.Waiter) error {
 
 // hold prints w's key, and keeps it until the user stops the command. expired is the error if the lease ends first.
 func (c *call) hold(
-	ctx context.Context, s *leaseSession, w *queue.Waiter, own kv.RangeResponse, state, expired string,
+	ctx context.Context, s *leaseSession, w *queue.Waiter, own kv.RangeResponse, state shell.State, expired string,
 ) error {
 	c.Block(state)
 	if err := c.print(own); err != nil {
@@ -146,7 +139,7 @@ func (c *call) hold(
 
 	// etcdctl does not notice that its key is deleted, but the job's state must not claim that it still has its turn.
 	if c.awaitDeletion(s.alive, w.Key, own.Revision) == nil {
-		c.Block(LostKey)
+		c.Block(shell.LostKey)
 	}
 
 	<-s.alive.Done()
@@ -176,22 +169,22 @@ func (c *call) runLock(ctx context.Context) error {
 	defer s.stop()
 
 	w := queue.NewWaiter(c.args[0], s.lease)
-	own, err := c.acquire(ctx, &w, "", WaitingForLock, "mutex: session is expired")
+	own, err := c.acquire(ctx, &w, "", shell.WaitingForLock, "mutex: session is expired")
 	switch {
 	case err != nil:
 		return err
 	case len(c.args) == 1:
-		return c.hold(ctx, s, &w, own, HoldingLock, "session expired")
+		return c.hold(ctx, s, &w, own, shell.HoldingLock, "session expired")
 	case w.First:
 		// Without a wait, ETCD_LOCK_REV is the revision at which the key was created.
 		own.Revision = w.Enqueued
 	default:
 		// The wait has made the command a job, so update its state.
-		c.Block(HoldingLock)
+		c.Block(shell.HoldingLock)
 	}
 
 	env := []string{"ETCD_LOCK_KEY=" + w.Key, fmt.Sprint("ETCD_LOCK_REV=", own.Revision)}
-	status := c.Run(ctx, c.args[1:], env, HoldingLock)
+	status := c.Run(ctx, c.args[1:], env, shell.HoldingLock)
 	err = c.leave(ctx, &w)
 	if status == 0 {
 		return err
@@ -230,11 +223,11 @@ func (c *call) runElect(ctx context.Context) error {
 	}
 
 	w := queue.NewWaiter(c.args[0], s.lease)
-	own, err := c.acquire(ctx, &w, c.args[1], WaitingToLead, "elect: session expired")
+	own, err := c.acquire(ctx, &w, c.args[1], shell.WaitingToLead, "elect: session expired")
 	if err != nil {
 		return err
 	}
-	return c.hold(ctx, s, &w, own, Leading, "elect: session expired")
+	return c.hold(ctx, s, &w, own, shell.Leading, "elect: session expired")
 }
 
 // observeLeader prints the values of the current leader, or else of the next one, until its key is deleted.
@@ -244,7 +237,7 @@ func (c *call) observeLeader(ctx context.Context, election string) error {
 		return err
 	}
 
-	c.Block("listening")
+	c.Block(shell.Listening)
 	leader := kv.RangeResponse{Header: head.Header, KVs: head.KVs}
 	if len(head.KVs) == 0 { // without candidates, the next event is the put of one
 		err = c.follow(ctx, queue.Head(election).Span, head.Revision+1, func(_ kv.Revision, e kv.Event) bool {

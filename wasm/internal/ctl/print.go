@@ -23,7 +23,7 @@ func (c *call) isHex() bool {
 func (c *call) prepareOutput(ctx context.Context) (err error) {
 	switch format := c.format(); {
 	case format == "protobuf":
-		return fail(exitBadFeature, "castaway: this terminal can't print binary data: use -w json")
+		return fail(exitBadFeature, "%w: this terminal can't print binary data: use -w json", ErrUnlikeEtcd)
 	case !slices.Contains([]string{"simple", "table", "json", "fields"}, format):
 		f := fail(exitBadFeature, "unsupported output format").explain(formatsNote)
 		f.refused = format

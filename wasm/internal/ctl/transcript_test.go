@@ -99,7 +99,7 @@ func formatEvents(events []shell.Event) string {
 				continue
 			}
 		case shell.Skipped, shell.Started, shell.Changed:
-			line = fmt.Sprintf("(%s) %s", strings.TrimSpace(string(e.Kind)+" "+e.State), e.Text)
+			line = fmt.Sprintf("(%s) %s", strings.TrimSpace(string(e.Kind)+" "+string(e.State)), e.Text)
 		}
 		if e.Job != 0 {
 			line = fmt.Sprintf("[%d] %s", e.Job, line)

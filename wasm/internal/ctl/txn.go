@@ -260,7 +260,7 @@ func parseCompare(line string) (kv.Compare, error) {
 	case !slices.Contains(strings.Fields("ver version c create m mod val value lease"), target):
 		f = fail(exitInvalidInput, "malformed comparison: %s (unknown target %s)", line, target)
 	case !slices.Contains([]string{"=", "!=", "<", ">"}, operator):
-		return kv.Compare{}, fail(exitInvalidInput, "castaway: the operator must be =, !=, < or >: %s", line)
+		return kv.Compare{}, fail(exitInvalidInput, "%w: the operator must be =, !=, < or >: %s", ErrUnlikeEtcd, line)
 	default:
 		compare, err := etcdctl.ParseCompare(fmt.Sprintf("%s(%q) %s %q", target, key, operator, operand))
 		if err != nil {
@@ -302,7 +302,7 @@ func splitRequest(line string) (words []string, err error) {
 				line = line[1:]
 				unclosed++
 				if unclosed > 100 { // each one costs a scan of the line
-					return nil, fail(exitInvalidInput, "castaway: too many quotes are never closed")
+					return nil, fail(exitInvalidInput, "%w: too many quotes are never closed", ErrUnlikeEtcd)
 				}
 				continue
 			}
@@ -343,7 +343,7 @@ func (c *call) parseTxnOptions() (etcdctl.Command, error) {
 	const invented = "etcdctl has no such options for txn, although some tutorials show them"
 	parsed, err := readCommand(options, c.args)
 	if err != nil {
-		return parsed, fail(exitBadArguments, "castaway: %w", err).explain("%s: see etcdctl help txn", invented)
+		return parsed, fail(exitBadArguments, "%w: %w", ErrUnlikeEtcd, err).explain("%s: see etcdctl help txn", invented)
 	}
 
 	note := shell.Note{Text: invented + ", and can't express this transaction"}

@@ -19,8 +19,6 @@ import (
 	"github.com/castaway-kv/castaway/wasm/internal/shell"
 )
 
-const watching = "watching"
-
 // errEmptyRange is the server's reason for canceling a watch of no keys.
 var errEmptyRange = errors.New("mvcc: watcher range is empty")
 
@@ -111,6 +109,8 @@ func (c *call) runWatch(ctx context.Context) error {
 }
 
 func (c *call) watch(ctx context.Context, w watcher) error {
+	c.announce(action.StartWatch{Watch: w.Watch})
+
 	// A watch that fails at once should not become a job first.
 	status, err := c.status(ctx)
 	if err != nil {
@@ -125,7 +125,7 @@ func (c *call) watch(ctx context.Context, w watcher) error {
 	var printErr error
 	request := watch.CreateRequest{Span: w.Span, Start: w.Start, PrevKV: w.PrevKV}
 	err = c.backend.Watch(withRequireLeader(ctx), request, func(r watch.Response) bool {
-		c.Block(watching)
+		c.Block(shell.Watching)
 		printErr = c.printEvents(ctx, w, r)
 		return printErr == nil
 	})
@@ -174,7 +174,7 @@ func (c *call) printEvents(ctx context.Context, w watcher, r watch.Response) err
 		status := c.Run(ctx, w.exec, []string{
 			fmt.Sprintf("ETCD_WATCH_REVISION=%d", r.Revision), fmt.Sprintf("ETCD_WATCH_EVENT_TYPE=%q", eventType(e)),
 			fmt.Sprintf("ETCD_WATCH_KEY=%q", e.KV.Key), fmt.Sprintf("ETCD_WATCH_VALUE=%q", e.KV.Value),
-		}, watching)
+		}, shell.Watching)
 		if status != 0 && ctx.Err() == nil {
 			c.Errorf("command %q error (%v)\n", w.exec, silentExit(status))
 			return silentExit(exitFailure)
@@ -210,7 +210,7 @@ func (c *call) watchInteractively(ctx context.Context) error {
 			if !c.Interactive() || len(g.delivered) == 0 {
 				return fail(exitInvalidInput, "error reading watch request line: EOF")
 			}
-			c.Block(watching)
+			c.Block(shell.Watching)
 			<-ctx.Done()
 			return ctx.Err()
 		}
@@ -257,7 +257,7 @@ func (g *watchGroup) readLine(ctx context.Context) (string, error) {
 // can tell when it is up to date.
 func (g *watchGroup) add(ctx context.Context, words []string) error {
 	if len(g.delivered) == maxWatchers {
-		return fail(exitFailure, "castaway: one command can have at most %d watchers", maxWatchers)
+		return fail(exitFailure, "%w: one command can have at most %d watchers", ErrUnlikeEtcd, maxWatchers)
 	}
 
 	l, err := parseCommandLine(root, words)

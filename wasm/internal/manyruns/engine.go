@@ -52,13 +52,15 @@ func (e *Engine) Do(c *Command) Response {
 }
 
 func (e *Engine) dispatch(c *Command) (r Response, err error) {
-	if c.Kind != CmdOpen && !e.hasVariant(c.Variant) {
+	if c.Kind != CmdOpen && c.Kind != CmdOutline && !e.hasVariant(c.Variant) {
 		return r, fmt.Errorf("variant %d is not open", c.Variant)
 	}
 
 	switch c.Kind {
 	case CmdOpen:
 		r.Outline, err = e.open(c.Text)
+	case CmdOutline:
+		r.Outline, err = new(Engine).open(c.Text)
 	case CmdRun:
 		r.Run, err = e.run(c.Variant, uint64(c.Seed))
 	case CmdCollect:
@@ -94,22 +96,14 @@ func (e *Engine) open(text string) (*Outline, error) {
 	}
 	*e = Engine{s, variants, make([][]experiment.Run, len(variants))}
 
-	outline := &Outline{Measures: experiment.MeasureNames[:]}
+	outline := &Outline{
+		Description: s.Draft().Description(), HasVariants: s.Has("variant"), Measures: experiment.MeasureNames[:],
+	}
 	for _, v := range variants {
 		outline.Variants = append(outline.Variants, cmp.Or(v.Name, "all runs"))
-		outline.ExpectsOtherVerdict = outline.ExpectsOtherVerdict || expectsOtherVerdict(v.Scenario)
+		outline.ExpectsOtherVerdict = outline.ExpectsOtherVerdict || v.Scenario.ExpectsOtherVerdict()
 	}
 	return outline, nil
-}
-
-func expectsOtherVerdict(s *scenario.Scenario) bool {
-	for line := range s.Lines() {
-		statesVerdict := strings.HasPrefix(line, "expect verdict ") || strings.HasPrefix(line, "expect violated ")
-		if statesVerdict && line != "expect verdict linearizable" {
-			return true
-		}
-	}
-	return false
 }
 
 func (e *Engine) run(variant int, seed uint64) (*Run, error) {

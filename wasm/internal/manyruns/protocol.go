@@ -22,6 +22,8 @@ type CommandKind string
 const (
 	// CmdOpen begins an experiment with the scenario in Text, and returns its Outline.
 	CmdOpen CommandKind = "open"
+	// CmdOutline returns the Outline of the scenario in Text, without opening it.
+	CmdOutline CommandKind = "outline"
 	// CmdRun returns the Run of Variant with Seed.
 	CmdRun CommandKind = "run"
 	// CmdCollect adds the Records of some runs, and returns the Summaries and Gaps of all so far.
@@ -51,8 +53,12 @@ type Response struct {
 
 // Outline is what is known of an experiment before it runs.
 type Outline struct {
-	Variants []string `json:"variants"`
-	Measures []string `json:"measures"`
+	// Description is the scenario's opening comment.
+	Description string `json:"description"`
+	// Variants has one element even if HasVariants is false.
+	Variants    []string `json:"variants"`
+	HasVariants bool     `json:"hasVariants"`
+	Measures    []string `json:"measures"`
 	// ExpectsOtherVerdict is set if a run can pass without being linearizable.
 	ExpectsOtherVerdict bool `json:"expectsOtherVerdict"`
 }

@@ -76,6 +76,8 @@ const (
 	CmdComplete CommandKind = "complete"
 	// CmdDecode returns the text of a file whose bytes are in Text, in base64.
 	CmdDecode CommandKind = "decode"
+	// CmdOutline returns the Outline of the scenario in Text, without opening it.
+	CmdOutline CommandKind = "outline"
 	// CmdInspect describes the message ID, which was sent at Time.
 	CmdInspect CommandKind = "inspect"
 	// CmdScenario returns the visit as a scenario, and CmdShare as a link.

@@ -106,6 +106,10 @@ type Result struct {
 	Notice string `json:"notice,omitempty"`
 	// Saved is the scenario that restores the visit, if that has changed.
 	Saved string `json:"saved,omitempty"`
+	// SavedLines comes with Saved, and is like Outline.Lines.
+	SavedLines []OutlineLine `json:"savedLines,omitempty"`
+	// Outline is the result of CmdOutline.
+	Outline *Outline `json:"outline,omitempty"`
 
 	// Link is a URL fragment, and Text a scenario or a history.
 	Link  string `json:"link,omitempty"`
@@ -245,11 +249,27 @@ type Card struct {
 	Jobs         []Job        `json:"jobs"`
 }
 
+// Outline contains what the page needs to list saved visits and tell them apart.
+type Outline struct {
+	// Heading is the first line of the opening comment.
+	Heading string `json:"heading"`
+	// LastActions contains up to two actions or typed commands.
+	LastActions []string `json:"lastActions"`
+	// Lines contains everything that somebody wrote or did, but not what the engine derives from that.
+	Lines []OutlineLine `json:"lines"`
+}
+
+// OutlineLine is a line of a scenario in canonical form. IsTimed is set unless it's a setting or a comment.
+type OutlineLine struct {
+	Text    string `json:"text"`
+	IsTimed bool   `json:"isTimed,omitempty"`
+}
+
 // Job is a command that has not ended. Number 0 is the foreground.
 type Job struct {
-	Number int    `json:"number"`
-	Text   string `json:"text"`
-	State  string `json:"state"`
+	Number int         `json:"number"`
+	Text   string      `json:"text"`
+	State  shell.State `json:"state,omitempty"`
 }
 
 // Store is the content of one member's store.

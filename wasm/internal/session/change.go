@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
@@ -46,7 +45,7 @@ func (s *Session) change(c *protocol.Command) (err error) {
 	case c.Kind == protocol.CmdSetBug:
 		script = script.WithBug(c.Text)
 	case c.Kind == protocol.CmdSetSeed:
-		script = script.WithSetting("seed ", "seed "+kv.Quote(c.Text))
+		script = script.WithSeed(c.Text)
 	case c.Kind == protocol.CmdSetTimeout:
 		script, err = s.run.WithElectionTimeout(c.Text)
 		at = min(at, visit.Opening) // the new script lacks the visitor's moves, so start over

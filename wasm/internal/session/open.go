@@ -72,8 +72,7 @@ func (s *Session) seekViolation() {
 	// A long run is only searched to its end if something is known to be wrong with it.
 	const maxSteps = 50_000
 	r := s.run
-	isSuspect := r.Bug() != "" || strings.Contains(r.Text(), "\nexpect violated") ||
-		strings.Contains(r.Text(), "\nexpect verdict violation")
+	isSuspect := r.Bug() != "" || r.Settings().ExpectsOtherVerdict()
 
 	s.repeat(func() bool { return r.Seek(r.End()) || (r.World().Steps() > maxSteps && !isSuspect) })
 	s.repeat(func() bool { return r.Checker().Prepare(r.World()) })

@@ -3,7 +3,6 @@ package session
 import (
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -85,31 +84,70 @@ func (l *lab) checkExpectations(text string) {
 	}
 }
 
-var (
-	sentLine = regexp.MustCompile(`(?m)^.* # etcdctl\n`)
-	// ending matches the answer and the length of the run, and captures the former without its time.
-	ending = regexp.MustCompile(`(?m)^at \S+ (say .* # answer)\nrun .*`)
-	length = regexp.MustCompile(`(?m)^run .*`)
-)
+// completeQuestion plays a question, and returns the file that it should have. That file contains the requests that the
+// typed commands send, and its answer comes at the end of the run, as soon as the cluster is at rest.
+func (l *lab) completeQuestion(text string) string {
+	l.Helper()
+	written := l.draftOf(text)
+	answer, ok := written.Answer()
+	if !ok {
+		l.Fatalf("no `say` line ends with # %s in\n%s", scenario.AnswerComment, text)
+	}
 
-// A question's file has the requests that its commands send, and ends when the cluster comes to rest. To write a
-// question, leave the requests out, give the answer and the run any late time, and run this test with -update.
+	moves := written.Without(scenario.Statement.IsFromShell).Without(scenario.Statement.IsAnswer)
+	moves.Length = moves.LastTime()
+	l.must(protocol.Command{Kind: protocol.CmdOpen, Text: moves.String(), Time: second})
+	l.play(1000)
+
+	played := l.draftOf(l.run.Text())
+	played.Length = unit.Time(l.Time)
+	return played.With(scenario.CaptionAt(played.Length, answer.Caption).WithComment(answer.Comment)).String()
+}
+
+func (l *lab) draftOf(text string) scenario.Draft {
+	l.Helper()
+	sc, err := scenario.Parse(text)
+	if err != nil {
+		l.Fatal(err)
+	}
+	return sc.Draft()
+}
+
+// With -update, this test completes a new question, as docs/internals/extending.md explains.
 func TestQuestionFiles(t *testing.T) {
 	for name, text := range examples.Questions() {
 		withLab(t, func(l *lab) {
-			answer := ending.FindStringSubmatch(text)
-			if answer == nil {
-				l.Fatalf("%s lacks an answer before its run statement", name)
-			}
-
-			moves := ending.ReplaceAllString(sentLine.ReplaceAllString(text, ""), "run 60s")
-			l.must(protocol.Command{Kind: protocol.CmdOpen, Text: moves, Time: second})
-			l.play(1000)
-
-			end := fmt.Sprintf("at %v %s\nrun %[1]v", unit.Time(l.Time), answer[1])
-			golden.Check(l, "../../../examples/questions/"+name+".scenario", length.ReplaceAllLiteralString(l.run.Text(), end))
+			golden.Check(l, "../../../examples/questions/"+name+".scenario", l.completeQuestion(text))
 		})
 	}
+}
+
+// A question's actions don't have to be moves, and its answer can be in any quotes.
+func TestQuestionWithoutMoves(t *testing.T) {
+	const answer = "The old one doesn't know that until it wakes up."
+	withLab(t, func(l *lab) {
+		text := l.completeQuestion(`castaway 1
+# What if the leader freezes?
+rules paper pre-vote stickiness fast-backtrack forward noop
+at 0s timeout S1
+at 2.1s pause S1
+at 4.1s resume S1
+at 50s say "` + answer + `" # answer
+run 50s
+expect elections 2
+`)
+		if end := l.draftOf(text).Length; end <= 4100*unit.Millisecond || end > 5*unit.Second {
+			l.Errorf("the answer doesn't follow the last action closely:\n%s", text)
+		}
+		if again := l.completeQuestion(text); again != text {
+			l.Errorf("completing the question again turns\n%s\ninto\n%s", text, again)
+		}
+
+		l.do(protocol.CmdOpen, text)
+		l.play(1000)
+		l.checkSays("Pause S1", "S1 resumes", "Answer: "+answer)
+		l.checkExpectations(text)
+	})
 }
 
 // The answer stays only as long as the run is the one that it is about.

@@ -116,6 +116,7 @@ func (s *Session) frame() protocol.Frame {
 	r.Notice = ""
 	if !s.isSaved && !r.IsLive {
 		s.result.Saved = r.Text()
+		s.result.SavedLines = linesOf(r.Script().Draft())
 		s.isSaved = true
 	}
 
@@ -156,6 +157,8 @@ func (s *Session) dispatch(c *protocol.Command) error {
 		return nil
 	case protocol.CmdDecode:
 		return s.decode(c.Text)
+	case protocol.CmdOutline:
+		return s.outline(c.Text)
 	default:
 	}
 	if s.run == nil {

@@ -16,17 +16,18 @@ func TestBadInputLeavesTheRun(t *testing.T) {
 		l.make("Ann type lock m")
 		want := l.Hash + l.transcript()
 		for problem, c := range map[string]protocol.Command{
-			"castaway 1":      {Kind: protocol.CmdOpen, Text: "hello"},
-			"members":         {Kind: protocol.CmdEdit, Text: "castaway 1\nmembrs 3\nrun 1s\n"},
-			"link":            {Kind: protocol.CmdOpenLink, Text: "#s=2.AAAA"},
-			"no attack":       {Kind: protocol.CmdExample, Text: "../doc"},
-			"unknown bug":     {Kind: protocol.CmdSetBug, Text: "egg\nseed 4"},
-			"no rule":         {Kind: protocol.CmdSetRule, Text: "egg"},
-			"unknown command": {Kind: "egg"},
-			"nothing to redo": {Kind: protocol.CmdRedo},
-			"S9":              commandOf("crash S9"),
-			"no move":         commandOf("heal\nseed 4"),
-			"64 KiB":          commandOf("Ann type " + strings.Repeat("x", 1<<17)),
+			"castaway 1":        {Kind: protocol.CmdOpen, Text: "hello"},
+			"members":           {Kind: protocol.CmdEdit, Text: "castaway 1\nmembrs 3\nrun 1s\n"},
+			"link":              {Kind: protocol.CmdOpenLink, Text: "#s=2.AAAA"},
+			"no attack":         {Kind: protocol.CmdExample, Text: "../doc"},
+			"unknown bug":       {Kind: protocol.CmdSetBug, Text: "egg\nseed 4"},
+			"no rule":           {Kind: protocol.CmdSetRule, Text: "egg"},
+			"unknown command":   {Kind: "egg"},
+			"nothing to redo":   {Kind: protocol.CmdRedo},
+			"S9":                commandOf("crash S9"),
+			"control character": commandOf("heal\nseed 4"),
+			"no move":           commandOf("Ann shout a"),
+			"64 KiB":            commandOf("Ann type " + strings.Repeat("x", 1<<17)),
 		} {
 			if p := l.try(c).Problem; p == nil || !strings.Contains(p.Text, problem) {
 				l.Errorf("%s gives %+v, want %q", c.Kind, p, problem)

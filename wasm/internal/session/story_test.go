@@ -237,6 +237,8 @@ func TestTitlesAreSentences(t *testing.T) {
 			{"disk S2 fail-sync", "The next fsync of S2 will fail"},
 			{"clock S3 rate +500000ppm", "The clock of S3 runs 50% fast"},
 			{"link S3 | S1 latency 5ms drop 50%", "Messages between S3 and S1 take 5ms, and 50% are lost"},
+			{"link S1 | S2 S3 latency 70ms", "Messages between S1 and each of S2 and S3 take 70ms"},
+			{"link S1 S2 | S3 S4 latency 9ms", "Messages from S1 and S2 to S3 and S4, and back, take 9ms"},
 		} {
 			l.make(c.move)
 			if got := l.Story[len(l.Story)-1].Title; got != c.title {
@@ -276,4 +278,34 @@ func TestFaultsAreMarked(t *testing.T) {
 		l.make("end-faults")
 		check()
 	})
+}
+
+// A command's title comes from what etcdctl was asked to do, however the line was written. Anything else is quoted.
+func TestCommandTitles(t *testing.T) {
+	for _, c := range []struct{ command, title string }{
+		{"put a 1; put b 2; get a", "Ann writes a = 1, b = 2 and reads a"},
+		{`k=a; ETCDCTL_API=3 etcdctl --endpoints s2 -w json put "$k" 'x; y'`, "Ann writes a = “x; y”"},
+		{`printf 'mod("a") = "3"\n\nput a 1\n\n\n' | etcdctl txn`, "Ann tries a compare-and-swap"},
+		{"txn <<X\n\nput a 1\n\n\nX", "Ann sends a transaction"},
+		{"printf 1 | put a", "Ann writes a = 1"},
+		{"lock /job", "Ann asks for a lock"},
+		{"member list -w table", "Ann lists the members"},
+		{"watch a &", "Ann watches a"},
+		{"until get a; do sleep 1; done", "Ann runs a loop"},
+		{"lock_name=/job", "Ann types “lock_name=/job”"},
+		{"lock --help", "Ann types “lock --help”"},
+		{"lock", "Ann types “lock”"},
+		{"election=1", "Ann types “election=1”"},
+		{"member remove", "Ann types “member remove”"},
+		{"etcdctl get a --bad", "Ann types “get a --bad”"},
+		{"false && put a 1", "Ann types “false && put a 1”"},
+		{"get a; get b; get c; get d", "Ann types “get a; get b; get c; get d”"},
+	} {
+		withLab(t, func(l *lab) {
+			l.make("Ann type " + c.command)
+			if got := l.Story[len(l.Story)-1].Title; got != c.title {
+				l.Errorf("%s has the title %q, want %q", c.command, got, c.title)
+			}
+		})
+	}
 }

@@ -39,6 +39,26 @@ const (
 	InputPrompt Prompt = ""
 )
 
+// State says what a job is doing. The page that shows the job has the words for it.
+type State string
+
+// The states of a job.
+const (
+	// Running is the state of a command that ends in &, and Waiting that of one which was moved out of the foreground.
+	Running State = "running"
+	Waiting State = "waiting"
+
+	// The states of etcdctl's commands.
+	Watching       State = "watching"
+	RenewingLease  State = "renewing-lease"
+	WaitingForLock State = "waiting-for-lock"
+	HoldingLock    State = "holding-lock"
+	WaitingToLead  State = "waiting-to-lead"
+	Leading        State = "leading"
+	Listening      State = "listening"
+	LostKey        State = "lost-key"
+)
+
 // Event is something that a terminal shows. Only the fields that its Kind names are set.
 type Event struct {
 	Kind Kind `json:"kind"`
@@ -46,8 +66,7 @@ type Event struct {
 	Job    int    `json:"job"`
 	Text   string `json:"text"`
 	Prompt Prompt `json:"prompt"`
-	// State is a few words on what a job is doing, such as "watching" or "waiting for the lock".
-	State string `json:"state,omitempty"`
+	State  State  `json:"state,omitempty"`
 	// Status is an exit status: 0 for success, and 130 after an interrupt.
 	Status int   `json:"status,omitempty"`
 	Note   *Note `json:"note,omitempty"`

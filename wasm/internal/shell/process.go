@@ -53,6 +53,16 @@ func (p *Process) Getenv(name string) string {
 // Line returns the command line that the process is a part of, as the user wrote it.
 func (p *Process) Line() string { return p.task.text }
 
+// Job returns the number of the job that the process belongs to, or 0 for the foreground.
+func (p *Process) Job() int {
+	p.task.session.mu.Lock()
+	defer p.task.session.mu.Unlock()
+	return p.task.job
+}
+
+// IsInLoop reports whether a for, while, or until loop has started the process.
+func (p *Process) IsInLoop() bool { return p.loops > 0 }
+
 // Unsupported says that the process has failed at something that would work in a real terminal. If other commands would
 // go on with an empty text in place of its result, the command line ends.
 func (p *Process) Unsupported() {
@@ -83,7 +93,7 @@ func (p *Process) NoteOutput(note Note) {
 
 // Block says that the process now waits for other clients, or for the user to stop it. Its command line becomes a job,
 // and the shell reads the next command. state describes the job; call Block again to change it.
-func (p *Process) Block(state string) {
+func (p *Process) Block(state State) {
 	if t := p.task; t.becomeJob(state) {
 		t.settle()
 	}
@@ -100,7 +110,7 @@ func (p *Process) Renew() {
 
 // Run runs another command with additional variables of the form NAME=value, and returns its exit status. If that
 // command sleeps, it blocks with the given state.
-func (p *Process) Run(ctx context.Context, args, env []string, state string) int {
+func (p *Process) Run(ctx context.Context, args, env []string, state State) int {
 	r := p.subshell()
 	r.stdin = emptyInput()
 	r.sleepState = state

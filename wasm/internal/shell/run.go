@@ -28,7 +28,7 @@ type runner struct {
 	// nesting counts the enclosing commands that run other commands, such as sh -c.
 	nesting int
 	// sleepState, if not empty, is the state with which sleep blocks.
-	sleepState string
+	sleepState State
 	// jump is "break", "continue" or "exit" while statements are being skipped because of that command.
 	jump string
 	// inSubstitution is set inside $(…).
@@ -109,7 +109,7 @@ func (r *runner) startJob(parent context.Context, s *syntax.Stmt) int {
 	ctx, t := r.newJob()
 	end := min(int(s.End().Offset()), len(r.source))
 	t.text = r.source[min(int(s.Pos().Offset()), end):end]
-	if !t.becomeJob("running") {
+	if !t.becomeJob(Running) {
 		// There are too many jobs. End the parent with the same error.
 		r.task.cancel(context.Cause(ctx))
 		return statusUsage
@@ -119,7 +119,7 @@ func (r *runner) startJob(parent context.Context, s *syntax.Stmt) int {
 	r.set("!", fmt.Sprint(t.job), false)
 	sub := r.subshell()
 	sub.task = t
-	sub.sleepState = "running"
+	sub.sleepState = Running
 	sub.streams = streams{emptyInput(), screen{t, Stdout}, screen{t, Stderr}}
 	if r.stdout == io.Discard {
 		sub.stdout = io.Discard

@@ -127,7 +127,7 @@ func (s *Session) Interrupt(job int) {
 
 // Background makes a job of the command in the foreground, so that the shell reads the next one. It must not be called
 // while the shell is Ready.
-func (s *Session) Background(state string) {
+func (s *Session) Background(state State) {
 	s.mu.Lock()
 	t := s.foreground
 	s.mu.Unlock()

@@ -49,7 +49,7 @@ type task struct {
 	// The following fields are guarded by session.mu.
 	budget *budget
 	job    int
-	state  string
+	state  State
 	status int
 	// paste identifies the call of Input that the last line came from.
 	paste int
@@ -109,7 +109,7 @@ func (t *task) end(ctx context.Context, status int) {
 func (t *task) refuse(format string, args ...any) { t.cancel(refusal{fmt.Errorf(format, args...)}) }
 
 // becomeJob makes the task a job unless it is one, and sets its state. If there are too many jobs, it ends the task.
-func (t *task) becomeJob(state string) bool {
+func (t *task) becomeJob(state State) bool {
 	s := t.session
 	s.mu.Lock()
 	defer s.mu.Unlock()

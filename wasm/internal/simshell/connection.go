@@ -73,7 +73,7 @@ func (c *connection) idleClient(w *raftsim.World) (string, error) {
 			return name, nil
 		}
 	}
-	return "", fmt.Errorf("castaway: %s has %d connections: stop a job first", c.name, maxConnections)
+	return "", fmt.Errorf("%w: %s has %d connections: stop a job first", ctl.ErrUnlikeEtcd, c.name, maxConnections)
 }
 
 // isReserved reports whether a query waits for that simulated client, whose action may not have been executed yet.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"sort"
 	"strings"
@@ -49,15 +50,33 @@ type Shells struct {
 	journal   []stimulus
 	// queries wait for their answers, oldest first.
 	queries []*query
+	calls   map[typedLine][]typedCall
 	closed  chan struct{}
 
 	// mu guards the following fields and those of the terminals.
 	mu          sync.Mutex
 	now         unit.Time
 	newQueries  []*query
+	newCalls    []typedCall
 	events      []Event
 	outputBytes int
 }
+
+// typedLine identifies a command line by who typed it and when.
+type typedLine struct {
+	client string
+	at     unit.Time
+}
+
+// typedCall is a call of etcdctl, together with its time and the command line that made it.
+type typedCall struct {
+	ctl.Call
+	at   unit.Time
+	line typedLine
+}
+
+// MaxCalls limits the calls that are remembered for one command line.
+const MaxCalls = 16
 
 // stimulus is some input or an answer. apply delivers it.
 type stimulus struct {
@@ -84,7 +103,10 @@ type query struct {
 
 // New returns the shells of a run. awaitIdle must return when all their goroutines are blocked. Call Close to end them.
 func New(host Host, awaitIdle func()) *Shells {
-	return &Shells{host: host, awaitIdle: awaitIdle, terminals: map[string]*terminal{}, closed: make(chan struct{})}
+	return &Shells{
+		host: host, awaitIdle: awaitIdle, closed: make(chan struct{}),
+		terminals: map[string]*terminal{}, calls: map[typedLine][]typedCall{},
+	}
 }
 
 // Close ends all commands, without an effect on the run.
@@ -114,6 +136,7 @@ func (s *Shells) Rewind(t unit.Time) {
 	s.journal = nil
 	s.queries = nil
 	s.newQueries = nil
+	clear(s.calls)
 	s.events = nil
 	s.outputBytes = 0
 	s.now = 0
@@ -136,6 +159,28 @@ func (s *Shells) deliver(at unit.Time, apply func()) {
 	s.queries = append(s.queries, s.newQueries...)
 	s.newQueries = nil
 	s.queries = slices.DeleteFunc(s.queries, func(q *query) bool { return q.ctx.Err() != nil })
+	s.collectCalls()
+}
+
+// collectCalls moves newCalls to calls. It sorts them first, because both sides of a pipe start at the same time.
+func (s *Shells) collectCalls() {
+	slices.SortFunc(s.newCalls, func(a, b typedCall) int { return cmp.Compare(fmt.Sprint(a), fmt.Sprint(b)) })
+	for _, c := range s.newCalls {
+		if len(s.calls[c.line]) < MaxCalls {
+			s.calls[c.line] = append(s.calls[c.line], c)
+		}
+	}
+	s.newCalls = nil
+}
+
+// Calls returns the calls of etcdctl that a command line has made up to the time t, given who typed it and when.
+func (s *Shells) Calls(client string, typedAt, t unit.Time) (calls []ctl.Call) {
+	for _, c := range s.calls[typedLine{client, typedAt}] {
+		if c.at <= t {
+			calls = append(calls, c.Call)
+		}
+	}
+	return calls
 }
 
 // endOfInput is the text for Ctrl-D.
@@ -147,7 +192,7 @@ func (s *Shells) Type(client, text string) {
 		t := s.terminal(client)
 		for t.isBusy {
 			t.isBusy = false
-			t.session.Background("waiting")
+			t.session.Background(shell.Waiting)
 			s.awaitIdle()
 		}
 		if t.prompt == shell.CommandPrompt {
@@ -253,7 +298,8 @@ func (s *Shells) terminal(name string) *terminal {
 		}
 
 		t := &terminal{Shells: s, name: name, prompt: shell.CommandPrompt, typedAt: map[int]unit.Time{}}
-		t.session = (&ctl.Client{Cluster: t, Endpoints: strings.Join(addresses, ",")}).NewSession(t.record)
+		client := &ctl.Client{Cluster: t, Endpoints: strings.Join(addresses, ","), OnCall: t.recordCall}
+		t.session = client.NewSession(t.record)
 		s.terminals[name] = t
 		s.awaitIdle()
 	}
@@ -280,6 +326,12 @@ func (t *terminal) record(e shell.Event) {
 		t.outputBytes += len(e.Text) + bytesPerEvent
 		t.events = append(t.events, Event{e, t.name, t.now, t.typedAt[e.Job]})
 	}
+}
+
+func (t *terminal) recordCall(job int, c ctl.Call) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.newCalls = append(t.newCalls, typedCall{c, t.now, typedLine{t.name, t.typedAt[job]}})
 }
 
 // errNotYet is the result of a poll that has no answer.

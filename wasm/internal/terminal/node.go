@@ -2,7 +2,7 @@ package terminal
 
 import (
 	"context"
-	"errors"
+	"fmt"
 	"sync"
 
 	"github.com/castaway-kv/castaway/kv"
@@ -12,7 +12,7 @@ import (
 )
 
 // errOutcomeUnknown is the error for a write whose node has gone before it replied.
-var errOutcomeUnknown = errors.New("castaway: the node has restarted, so the request may or may not have taken effect")
+var errOutcomeUnknown = fmt.Errorf("%w: the node has restarted, so the request may or may not have taken effect", ctl.ErrUnlikeEtcd)
 
 // Node is a ctl.Backend that exchanges the messages of package nodewire with a node. It is safe for concurrent use.
 type Node struct {
@@ -172,7 +172,7 @@ func (n *Node) watchOnce(
 			case reply.Err != nil:
 				return false, reply.Err
 			case reply.Watch == nil:
-				return false, errors.New("castaway: the node has ended the watch")
+				return false, fmt.Errorf("%w: the node has ended the watch", ctl.ErrUnlikeEtcd)
 			case !receive(*reply.Watch):
 				return false, nil
 			}

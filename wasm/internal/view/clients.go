@@ -13,8 +13,8 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/record"
 	"github.com/castaway-kv/castaway/raftsim/state"
 	"github.com/castaway-kv/castaway/teach/raftplay"
-	"github.com/castaway-kv/castaway/wasm/internal/ctl"
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
+	"github.com/castaway-kv/castaway/wasm/internal/shell"
 	"github.com/castaway-kv/castaway/wasm/internal/simshell"
 	"github.com/castaway-kv/castaway/wasm/internal/verdict"
 	"github.com/castaway-kv/castaway/wasm/internal/visit"
@@ -138,19 +138,19 @@ func overrideStatus(c *protocol.Card, isWaiting, hasLostLock bool) {
 	switch {
 	case c.IsPaused:
 		c.Status = "is paused"
-	case hasJob(c, ctl.LostKey) || (believesItHoldsLock(c) && hasLostLock):
+	case hasJob(c, shell.LostKey) || (believesItHoldsLock(c) && hasLostLock):
 		c.Status = "lost the lock"
 		c.Tone = raftplay.ToneNo
 	case believesItHoldsLock(c):
 		c.Status = "holds the lock"
 		c.Tone = raftplay.ToneYes
-	case hasJob(c, ctl.WaitingForLock):
+	case hasJob(c, shell.WaitingForLock):
 		c.Status = "wants the lock"
 		c.Tone = raftplay.ToneNo
-	case hasJob(c, ctl.WaitingToLead):
+	case hasJob(c, shell.WaitingToLead):
 		c.Status = "wants to lead"
 		c.Tone = raftplay.ToneNo
-	case hasJob(c, ctl.Leading) && !hasLostLock:
+	case hasJob(c, shell.Leading) && !hasLostLock:
 		c.Status = "is elected"
 		c.Tone = raftplay.ToneYes
 	case hasForegroundJob && !isWaiting:
@@ -161,15 +161,15 @@ func overrideStatus(c *protocol.Card, isWaiting, hasLostLock bool) {
 	}
 }
 
-// hasJob reports whether one of the client's running commands is in the given state, such as ctl.HoldingLock.
-func hasJob(c *protocol.Card, state string) bool {
+// hasJob reports whether one of the client's running commands is in the given state, such as shell.HoldingLock.
+func hasJob(c *protocol.Card, state shell.State) bool {
 	return slices.ContainsFunc(c.Jobs, func(j protocol.Job) bool { return j.State == state })
 }
 
 // believesItHoldsLock reports whether the client's etcdctl has acquired a lock and is still running. Its key may have
 // been deleted since.
 func believesItHoldsLock(c *protocol.Card) bool {
-	return hasJob(c, ctl.HoldingLock) || hasJob(c, ctl.LostKey)
+	return hasJob(c, shell.HoldingLock) || hasJob(c, shell.LostKey)
 }
 
 // lunchIn returns what an operation shows about raftplay.LunchKey. written is the value of a put, even one without a

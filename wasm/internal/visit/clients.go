@@ -2,7 +2,6 @@ package visit
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -12,6 +11,7 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 	"github.com/castaway-kv/castaway/raftsim/unit"
+	"github.com/castaway-kv/castaway/wasm/internal/ctl"
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 
@@ -34,19 +34,24 @@ func ownerOf(client string) string {
 	return owner
 }
 
-// senderOf returns the owner of the client whose request or watch l is, or "": Ann for a line that begins with
-// "client Ann " or "client Ann/2 ".
-func senderOf(l *line) string {
-	rest, ok := strings.CutPrefix(l.Text, "client ")
-	if !ok || !l.isStatement() {
-		return ""
+// senderOf returns the owner of the client whose request or watch l is, or "": Ann for both Ann and Ann/2.
+func senderOf(l scenario.Statement) string {
+	switch a := l.Action.(type) {
+	case action.Invoke:
+		return ownerOf(a.Client)
+	case action.StartWatch:
+		return ownerOf(a.Client)
+	case action.StopWatch:
+		return ownerOf(a.Client)
+	case action.RequestProgress:
+		return ownerOf(a.Client)
 	}
-	return rest[:max(0, strings.IndexAny(rest, "/@ "))]
+	return ""
 }
 
 // newCast chooses the clients that the story of sc is about. lines are those of sc. Only the scenario's own requests
 // count, so that no move changes the cast.
-func newCast(sc *scenario.Scenario, lines []line, isLive bool) (c cast) {
+func newCast(sc *scenario.Scenario, lines []scenario.Statement, isLive bool) (c cast) {
 	var manual []string
 	for _, client := range sc.Config().Clients {
 		c.hasWorkloads = c.hasWorkloads || !client.Manual
@@ -78,11 +83,11 @@ func newCast(sc *scenario.Scenario, lines []line, isLive bool) (c cast) {
 
 // scriptedSenders returns those of clients that send a request in the scenario's own lines after the time prepared, in
 // the order of their first requests. It also counts those requests.
-func scriptedSenders(lines []line, clients []string, prepared unit.Time) (senders []string, requests int) {
+func scriptedSenders(lines []scenario.Statement, clients []string, prepared unit.Time) (senders []string, requests int) {
 	for _, l := range lines {
-		isOwnLine := !l.isMove() && !l.isSent()
-		sender := senderOf(&l)
-		if !isOwnLine || l.at <= prepared || !slices.Contains(clients, sender) {
+		isOwnLine := !l.IsMove() && !l.IsFromShell()
+		sender := senderOf(l)
+		if !isOwnLine || l.At <= prepared || !slices.Contains(clients, sender) {
 			continue
 		}
 
@@ -139,8 +144,8 @@ func (r *Run) preferredEndpoint(client string) raft.ID {
 	preferred := r.defaultEndpoint(client)
 	for _, s := range r.steps[:len(r.played)] {
 		for _, p := range s.parts {
-			if p.Kind == protocol.MoveConnect && p.Client == client && p.at <= r.world.Now() {
-				i := slices.IndexFunc(ids, func(id raft.ID) bool { return raft.Name(id) == p.Text })
+			if p.kind() == protocol.MoveConnect && p.Input.Client == client && p.At <= r.world.Now() {
+				i := slices.IndexFunc(ids, func(id raft.ID) bool { return raft.Name(id) == p.Input.Text })
 				preferred = ids[max(0, i)] // an unknown name means the first member
 			}
 		}
@@ -180,22 +185,22 @@ const tick = 100 * unit.Microsecond
 // too large, or if the action can't be written in a scenario.
 func (h host) Send(a action.Action) (unit.Time, error) {
 	s := action.Scheduled{At: roundUp(h.head, tick), Action: a}
-	l := parseStatement(scenario.FormatScheduled(nil, s), "", " # "+sentMark)
-	isTooLarge := len(h.issued) == maxRequests || h.sentBytes+len(l.Text) > maxSentBytes
+	l := h.scenario.ActionAt(s.At, a).WithComment(scenario.ShellComment)
+	isTooLarge := len(h.issued) == maxRequests || h.sentBytes+len(l.Args()) > maxSentBytes
 	if isTooLarge || s.At > unit.MaxDuration {
-		return 0, errors.New("castaway: this run is too large for more requests: undo a move, or start over")
+		return 0, fmt.Errorf("%w: this run is too large for more requests: undo a move, or start over", ctl.ErrUnlikeEtcd)
 	}
 	// The run's text must reproduce the run, so refuse a request that could not be parsed again.
-	if _, err := scenario.ParseAction(l.Text, action.MaxIDs); err != nil && senderOf(&l) != "" {
-		return 0, fmt.Errorf("castaway: %w", err)
+	if _, err := h.scenario.ParseActionAt(s.At, l.Args()); err != nil {
+		return 0, fmt.Errorf("%w: %w", ctl.ErrUnlikeEtcd, err)
 	}
 
-	if h.script.hasAction(l) { // see keepAdditions
+	if slices.ContainsFunc(h.script.draft.Timed, l.WithComment(scenario.MoveComment).Equal) { // see keepAdditions
 		return s.At, nil
 	}
 	// A link already has the requests in its schedule. The shells only have to send the same ones again.
 	if expected := h.expectedRequests(); len(expected) > 0 {
-		h.hasDiverged = h.hasDiverged || expected[0] != l
+		h.hasDiverged = h.hasDiverged || !expected[0].Equal(l)
 	} else {
 		if err := h.world.Schedule(s); err != nil {
 			return 0, err
@@ -205,36 +210,31 @@ func (h host) Send(a action.Action) (unit.Time, error) {
 	}
 
 	h.issued = append(h.issued, h.head)
-	h.sentBytes += len(l.Text)
+	h.sentBytes += len(l.Args())
 	return s.At, nil
 }
 
 // AddConnection adds a manual client to the world, and its declaration to the run's text.
 func (h host) AddConnection(name string, timeout unit.Time) error {
-	if err := h.world.Driver().AddClient(raftsim.Client{Name: name, Manual: true, Timeout: timeout}); err != nil {
+	client := raftsim.Client{Name: name, Manual: true, Timeout: timeout}
+	if err := h.world.Driver().AddClient(client); err != nil {
 		return err
 	}
 
 	// Every scenario has the console's client, which comes last unless it is declared. In this world it precedes the
 	// new client. The text must keep that order, because a client's random choices depend on its index.
-	if !slices.ContainsFunc(slices.Concat(h.script.settings, h.sent.clients), declaresConsole) {
-		h.sent.clients = append(h.sent.clients, fmt.Sprintf("client %s manual # %s", scenario.ConsoleClient, sentMark))
+	declaresConsole := func(l scenario.Statement) bool { return l.Declares(scenario.ConsoleClient) }
+	if !slices.ContainsFunc(slices.Concat(h.script.draft.Setup, h.sent.clients), declaresConsole) {
+		h.sent.clients = append(h.sent.clients, shellClients(scenario.ConsoleClient+" manual"))
 	}
-	h.sent.clients = append(h.sent.clients, fmt.Sprintf("client %s manual timeout %v # %s", name, timeout, sentMark))
+	h.sent.clients = append(h.sent.clients, shellClients(fmt.Sprint(name, " manual timeout ", timeout)))
 	h.clients = h.world.Config().Clients
 	return nil
 }
 
-// declaresConsole reports whether a setting declares the console's client, as in "client you" or "client Ann you
-// manual".
-func declaresConsole(setting string) bool {
-	if !strings.HasPrefix(setting, "client ") {
-		return false
-	}
-	// Look at all words before "manual". Without that word, look only at the first name.
-	words := strings.Fields(setting)
-	end := max(2, slices.Index(words, "manual"))
-	return slices.Contains(words[:end], scenario.ConsoleClient)
+// shellClients returns a `client` statement that belongs to shellLines.
+func shellClients(args string) scenario.Statement {
+	return scenario.NewStatement("client " + args).WithComment(scenario.ShellComment)
 }
 
 // roundUp returns the first multiple of step after t. If t is a multiple itself, the result is t+step.

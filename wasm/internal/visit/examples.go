@@ -3,14 +3,12 @@ package visit
 import (
 	"embed"
 	"fmt"
-	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/castaway-kv/castaway/raftsim/display"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 	"github.com/castaway-kv/castaway/raftsim/unit"
-	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 
 // labRules are etcd's options without CheckQuorum. With that, two leaders would coexist for a few milliseconds at
@@ -37,7 +35,9 @@ const labClients = "client Ann Bob manual timeout 5s"
 
 // IsOwn reports whether the run has begun as the lab's own cluster, rather than as a loaded scenario. It recognizes
 // that by the statement labClients, and by the lack of a caption at the start.
-func (r *Run) IsOwn() bool { return r.script.setting(labClients) != "" && r.steps[0].caption == "" }
+func (r *Run) IsOwn() bool {
+	return r.script.draft.HasSetting(scenario.NewStatement(labClients)) && r.steps[0].caption == ""
+}
 
 // Question returns the scenario's opening comment if the script has an answer to it, and "" otherwise. A change that
 // may contradict the answer removes both; see Script.withoutQuestion.
@@ -56,13 +56,8 @@ func (r *Run) Description() string {
 	return r.openingComment()
 }
 
-// openingComment returns the comment lines after the scenario's first statement as one text, shortened if necessary.
 func (r *Run) openingComment() string {
-	var sentences []string
-	for _, l := range r.script.settings[1 : 1+r.script.openingCommentLines()] {
-		sentences = append(sentences, strings.TrimLeft(l, "# "))
-	}
-	return display.Truncate(strings.Join(sentences, " "), maxCaptionLength)
+	return display.Truncate(r.script.draft.Description(), maxCaptionLength)
 }
 
 // attacks has the moves of a known attack on each rule. Their settings replace those of cluster.
@@ -81,35 +76,35 @@ func Example(name string) (*scenario.Scenario, error) {
 		return nil, fmt.Errorf("there is no attack on %.40q", name)
 	}
 
-	s := labClusterWith(string(text))
+	changes, err := scenario.Parse(fmt.Sprintf("castaway 1\n%srun %v", text, unit.MaxDuration))
+	if err != nil {
+		return nil, err
+	}
+	s := labClusterWith(changes.Draft())
 	for _, rule := range ruleSwitches {
 		if slugOf(rule.name) == slugOf(name) {
 			s, _ = s.WithRule(rule.name, false) // the name is valid
 		}
 	}
-	whole, _ := s.format(shellLines{}, 0)
-	return scenario.Parse(whole)
+	return s.join(shellLines{}).Parse()
 }
 
-// labClusterWith returns the script of the lab's cluster, changed by the lines of text. Those with a time become moves,
-// and a setting replaces those with the same keyword.
-func labClusterWith(text string) Script {
+// labClusterWith returns the script of the lab's cluster with the heading and the settings of changes. Their actions
+// and inputs become moves.
+func labClusterWith(changes scenario.Draft) Script {
 	sc, _ := scenario.Parse(cluster)
-	s, _ := parseScript(sc, true)
-	for l := range strings.SplitSeq(strings.TrimSpace(text), "\n") {
-		keyword, rest, _ := strings.Cut(l, " ")
-		switch move, isMove := parseMove(rest); {
-		case isMove:
-			s = s.with(move)
-		case keyword == "at":
-			s = s.with(parseStatement(l, "", " # "+string(protocol.MoveAction)))
-		case keyword == "#": // it becomes the opening comment, which follows the version
-			s.settings = slices.Insert(s.settings, 1, l)
-		default:
-			s = s.WithSetting(keyword+" ", l)
-		}
+	draft := sc.Draft()
+	draft.Heading = changes.Heading
+	for _, setting := range changes.Setup {
+		draft = draft.WithSetting(setting)
 	}
-	return s
+	for _, l := range changes.Timed {
+		if l.Action != nil {
+			l.Comment = scenario.MoveComment
+		}
+		draft = draft.With(l)
+	}
+	return Script{draft: draft}
 }
 
 // slugOf returns "check-then-read" for "Check, then read".

@@ -11,6 +11,7 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/teach/raftplay"
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
+	"github.com/castaway-kv/castaway/wasm/internal/simshell"
 )
 
 // This file says how long the requests of a step have taken, and what a slow one has waited for.
@@ -58,8 +59,8 @@ func (r *Run) requestsOfSteps(first int) map[int][]*request {
 		// Add the senders of the steps that had begun when x was sent.
 		for ; next < len(r.played) && r.steps[next].at <= x.called; next++ {
 			for _, p := range r.steps[next].parts {
-				client := cmp.Or(p.Client, senderOf(&p.line))
-				senders[client] = append(senders[client], sender{next, p.maxRequests()})
+				client := cmp.Or(p.Input.Client, senderOf(p.Statement))
+				senders[client] = append(senders[client], sender{next, r.maxRequests(p)})
 			}
 		}
 
@@ -79,20 +80,24 @@ func (r *Run) requestsOfSteps(first int) map[int][]*request {
 }
 
 // maxRequests returns how many requests p can send.
-func (p *part) maxRequests() int {
-	if _, isRequest := p.action.(action.Invoke); isRequest {
+func (r *Run) maxRequests(p part) (n int) {
+	if _, isRequest := p.Action.(action.Invoke); isRequest {
 		return 1
 	}
-	if p.Kind != protocol.MoveType {
+	if p.kind() != protocol.MoveType {
 		return 0
 	}
 
-	actions := parseRequests(p.Client, p.Text)
-	if actions == nil {
-		return math.MaxInt // the command needs a shell, and may be a loop
+	calls := r.callsOf(p)
+	for _, c := range calls {
+		if _, isCompound := commandIntents[c.Command]; isCompound || c.IsInLoop || len(calls) == simshell.MaxCalls {
+			return math.MaxInt
+		}
+		if _, isRequest := c.Action.(action.Invoke); isRequest {
+			n++
+		}
 	}
-	isWatch := func(a action.Action) bool { _, ok := a.(action.StartWatch); return ok }
-	return len(slices.DeleteFunc(actions, isWatch))
+	return n
 }
 
 // addDurations sets how long the requests of a step have taken, given those that have ended. If the slowest one was

@@ -4,15 +4,16 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"sort"
-	"strings"
 
+	"github.com/castaway-kv/castaway/internal/english"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/display"
 	"github.com/castaway-kv/castaway/raftsim/record"
+	"github.com/castaway-kv/castaway/raftsim/scenario"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/teach/raftplay"
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
@@ -20,11 +21,8 @@ import (
 	"github.com/castaway-kv/castaway/wasm/internal/simshell"
 )
 
-// The limits of what a visitor adds.
-const (
-	maxMoves     = 1000
-	maxMoveBytes = 64 << 10
-)
+// maxMoves limits the moves that a visitor adds.
+const maxMoves = 1000
 
 // Joins reports whether a move that is made now would belong to the current step of the story, because at most a tick
 // has been played since that step's last line. No move joins the start of the cluster.
@@ -33,62 +31,75 @@ func (r *Run) Joins() bool { return len(r.played) > 1 && r.world.Now() <= r.curr
 // Move adds m to the script just after the position, and removes any later moves. It returns the time to seek to in
 // order to see the move: for a typed command, that is when it has sent its request.
 func (r *Run) Move(m protocol.Move) (unit.Time, error) {
-	l := line{at: r.moveTime(), Move: m}
-	if err := r.checkMove(&l); err != nil {
-		return 0, err
+	at := r.moveTime()
+	switch {
+	case at >= r.Limit():
+		return 0, errors.New("this run has ended: undo a move, or start over")
+	case len(r.steps) > maxMoves && r.HasMoves() && !r.isCrowded:
+		return 0, fmt.Errorf("this run already has %d moves: undo one, or start over", maxMoves)
+	case len(m.Text) > scenario.MaxInputBytes:
+		return 0, fmt.Errorf("a command has at most %d KiB", scenario.MaxInputBytes>>10)
 	}
 
 	s := r.Script().until(r.world.Now())
+	var err error
 	switch m.Kind {
 	case protocol.MoveTraffic:
-		return l.at, r.SetScript(r.withTraffic(s, l.at))
+		s = r.withTraffic(s, at)
 	case protocol.MoveAction:
-		l.Text = r.generalize(m.Text)
-		s = r.keepAdditions(s, &l)
-	case protocol.MoveType:
-		if continuesCommand := r.Terminal(m.Client).Prompt != shell.CommandPrompt; continuesCommand {
-			l.Kind = protocol.MoveInput
-		}
-		return roundUp(l.at, tick), r.SetScript(s.with(l))
+		s, err = r.withAction(s, at, m.Text)
 	default:
+		s, err = r.withInput(s, at, m)
 	}
-	return l.at, r.SetScript(s.with(l))
+	if err != nil {
+		return 0, err
+	}
+
+	if m.Kind == protocol.MoveType {
+		at = roundUp(at, tick)
+	}
+	return at, r.SetScript(s)
+}
+
+// withInput returns s with a move that the simulator doesn't execute, such as a typed command.
+func (r *Run) withInput(s Script, at unit.Time, m protocol.Move) (Script, error) {
+	if m.Kind == protocol.MoveType && r.Terminal(m.Client).Prompt != shell.CommandPrompt {
+		m.Kind = protocol.MoveInput // it continues a command
+	}
+
+	l, ok := scenario.InputAt(at, scenario.Input{Kind: string(m.Kind), Client: m.Client, Text: m.Text})
+	switch {
+	case !ok:
+		return s, fmt.Errorf("%.40q is no move", l.String())
+	case m.Kind != protocol.MoveWait && !slices.Contains(r.actors, m.Client):
+		return s, fmt.Errorf("the client %.40q has no shell", m.Client)
+	}
+	return s.with(l), nil
+}
+
+// withAction returns s with the action in text as a move.
+func (r *Run) withAction(s Script, at unit.Time, text string) (Script, error) {
+	l, err := r.scenario.ParseActionAt(at, text)
+	if err != nil {
+		return s, err
+	}
+	if general := r.generalize(l.Action); general != nil {
+		l = r.scenario.ActionAt(at, general)
+	}
+	return r.keepAdditions(s, l).with(l.WithComment(scenario.MoveComment)), nil
 }
 
 // keepAdditions prepares s for the action l. If l names a member that a shell has added, it copies that shell's request
 // into s, as a move. For example, "crash S6" may follow a typed "member add". A script omits what the shells send, so
 // without the copy it would name an unknown member, and be invalid.
-func (r *Run) keepAdditions(s Script, l *line) Script {
+func (r *Run) keepAdditions(s Script, l scenario.Statement) Script {
+	isNamed := func(member action.Target) bool { return slices.Contains(action.Targets(l.Action), member) }
 	for _, sent := range r.sent.requests {
-		member := sent.Text[strings.LastIndexByte(sent.Text, ' ')+1:]
-		if sent.addsMember() && sent.at < l.at && strings.Contains(l.Text, member) {
-			s = s.with(line{at: sent.at, Move: protocol.Move{Kind: protocol.MoveAction, Text: sent.Text}})
+		if sent.At < l.At && slices.ContainsFunc(addedMembers(sent), isNamed) {
+			s = s.with(sent.WithComment(scenario.MoveComment))
 		}
 	}
 	return s
-}
-
-// oneAction matches a single line without a comment, so that a move can't add other statements to the scenario.
-var oneAction = regexp.MustCompile(`^[a-z-]+( [^#\r\n]*)?$`)
-
-// checkMove returns an error if the run has no room for the move l, if l is malformed, or if its client has no shell.
-func (r *Run) checkMove(l *line) error {
-	// A move that is written as a comment is well-formed if it can be read back.
-	_, isComment := parseMove(strings.TrimPrefix(l.String(), "# "))
-	isAction := l.Kind == protocol.MoveAction && l.isAction() && oneAction.MatchString(l.Text)
-	switch {
-	case l.at >= r.Limit():
-		return errors.New("this run has ended: undo a move, or start over")
-	case len(r.steps) > maxMoves && r.HasMoves() && !r.isCrowded:
-		return fmt.Errorf("this run already has %d moves: undo one, or start over", maxMoves)
-	case len(l.Text) > maxMoveBytes:
-		return fmt.Errorf("a command has at most %d KiB", maxMoveBytes>>10)
-	case !isAction && !isComment && l.Kind != protocol.MoveTraffic:
-		return fmt.Errorf("%.40q is no move", l.String())
-	case isComment && l.Kind != protocol.MoveWait && !slices.Contains(r.actors, l.Client):
-		return fmt.Errorf("the client %.40q has no shell", l.Client)
-	}
-	return nil
 }
 
 // moveTime returns the time for a new move, which is after the position and before the next event. To keep the scenario
@@ -111,31 +122,32 @@ func (r *Run) moveTime() unit.Time {
 
 // generalize rewrites an action so that it names a role instead of a member. It has the same effect now, but also does
 // what the visitor has meant in a run with another seed. "crash S2" becomes "crash leader" if S2 leads, and "restart
-// S2" becomes "restart" if only S2 is down.
-func (r *Run) generalize(text string) string {
-	words := strings.Fields(text)
-	isTask := len(r.scenario.Goals()) > 0 // a task lists the actions that it allows
-	if len(words) != 2 || isTask {
-		return text
+// S2" becomes "restart" if only S2 is down. It returns nil if the action should stay as it is.
+func (r *Run) generalize(a action.Action) action.Action {
+	if isTask := len(r.scenario.Goals()) > 0; isTask {
+		return nil // a task lists the actions that it allows
 	}
 
 	w := r.world
-	verb, member := words[0], words[1]
-	down := slices.DeleteFunc(w.MemberIDs(), func(id raft.ID) bool { return w.Replica(id) != nil })
-	isOnlyOneDown := len(down) == 1 && member == raft.Name(down[0])
-	switch {
-	case member == raft.Name(w.Leader()) && slices.Contains([]string{"crash", "kill", "pause", "isolate"}, verb):
-		return verb + " leader"
-	case verb == "restart" && isOnlyOneDown && !w.Member(down[0]).Removed:
-		return verb
+	leader := action.Target(w.Leader())
+	switch a := a.(type) {
+	case action.Crash, action.Kill, action.Pause, action.Partition:
+		if slices.Equal(action.Targets(a), []action.Target{leader}) {
+			return action.Retarget(a, func(action.Target) action.Target { return action.Leader })
+		}
+	case action.Restart:
+		down := slices.DeleteFunc(w.MemberIDs(), func(id raft.ID) bool { return w.Replica(id) != nil })
+		if len(down) == 1 && a.Member == action.Target(down[0]) && !w.Member(down[0]).Removed {
+			return action.Restart{}
+		}
 	}
-	return text
+	return nil
 }
 
 // withTraffic returns s with moves that toggle the traffic at a time: they pause all workloads if any is running, and
 // otherwise resume them. If the run has no workloads, it first gets two, which are paused from the time 0.
 func (r *Run) withTraffic(s Script, at unit.Time) Script {
-	pause := func(name string) string { return fmt.Sprint("pause client ", name, " ", unit.MaxDuration) }
+	pause := func(name string) action.Action { return action.PauseClient{Client: name, For: unit.MaxDuration} }
 	var names []string
 	for i, c := range r.clients {
 		if r.world.Inspector().Client(i).Workload != "" {
@@ -145,19 +157,19 @@ func (r *Run) withTraffic(s Script, at unit.Time) Script {
 	if names == nil {
 		// They come last, because a client's random choices depend on its index.
 		names = []string{"Cy", "Di"}
-		s.clients = append(s.clients, "client Cy Di cas-counter n think 200ms..600ms # "+sentMark)
+		s.clients = append(s.clients, shellClients("Cy Di cas-counter n think 200ms..600ms"))
 		for _, name := range names {
-			s = s.with(line{Move: protocol.Move{Text: pause(name)}})
+			s = s.with(r.scenario.ActionAt(0, pause(name)))
 		}
 	}
 
-	var lines []line
+	var lines []scenario.Statement
 	for _, name := range names {
-		move := protocol.Move{Kind: protocol.MoveTraffic, Text: "resume client " + name}
+		var toggle action.Action = action.ResumeClient{Client: name}
 		if r.HasTraffic() {
-			move.Text = pause(name)
+			toggle = pause(name)
 		}
-		lines = append(lines, line{at: at, Move: move})
+		lines = append(lines, r.scenario.ActionAt(at, toggle).WithComment(scenario.TrafficComment))
 	}
 	return s.with(lines...)
 }
@@ -174,7 +186,7 @@ func (r *Run) WithoutLastMove() (Script, unit.Time) {
 	s := r.Script().until(first - 1)
 	// A workload or a task needs the scenario's length. Otherwise, that only says how far the visitor had played.
 	if !r.hasWorkloads && len(r.scenario.Goals()) == 0 {
-		s.length = min(s.length, max(1, first-1))
+		s.draft.Length = min(s.draft.Length, max(1, first-1))
 	}
 	return s, min(r.world.Now(), max(0, first-1))
 }
@@ -200,7 +212,8 @@ func (r *Run) Offers() (list []protocol.Offer) {
 	if at, event := r.nextDeadline(); event != "" && !r.IsLive {
 		wait := roundUp(at-w.Now()-1, unit.Second)
 		move := protocol.Move{Kind: protocol.MoveWait, Text: wait.String()}
-		list = append(list, protocol.Offer{Label: titleOfWait(wait) + ": " + event, Move: move})
+		label := english.Capitalize(describeWait(wait)) + ": " + event
+		list = append(list, protocol.Offer{Label: label, Move: move})
 	}
 	return list
 }

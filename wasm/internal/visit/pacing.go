@@ -155,7 +155,7 @@ func (r *Run) quietBeat(reached unit.Time) protocol.Beat {
 	case isQuietUntilNextStep:
 		return r.beatUntil(protocol.BeatRest, next, r.readingTime())
 	case hasNext || r.isBeforeEndOfScenario(): // skip what has been searched, and search again from there
-		return r.beatUntil(protocol.BeatRest, min(reached+1, max(next, r.script.length)), skipSeconds)
+		return r.beatUntil(protocol.BeatRest, min(reached+1, max(next, r.script.draft.Length)), skipSeconds)
 	case r.isSleeping():
 		return r.realTimeBeat()
 	}
@@ -164,7 +164,9 @@ func (r *Run) quietBeat(reached unit.Time) protocol.Beat {
 }
 
 // isBeforeEndOfScenario reports whether the scenario has time left, and the visitor has not taken over.
-func (r *Run) isBeforeEndOfScenario() bool { return r.world.Now() < r.script.length && !r.HasMoves() }
+func (r *Run) isBeforeEndOfScenario() bool {
+	return r.world.Now() < r.script.draft.Length && !r.HasMoves()
+}
 
 // isSleeping reports whether a shell is in a sleep command at the position. It is false after a rewind, because the
 // shells' state is known only at the head.

@@ -1,15 +1,14 @@
 package visit
 
 import (
-	"cmp"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/bugs"
+	"github.com/castaway-kv/castaway/raftsim/scenario"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
@@ -99,7 +98,7 @@ func (r *Run) isOff(s *ruleSwitch) bool {
 	if s.off == fixedTimers {
 		return election.Min == election.Max && election.Max < endlessTimeout
 	}
-	return r.script.setting(s.off) == s.off
+	return r.script.draft.HasSetting(scenario.NewStatement(s.off))
 }
 
 // Options returns the names of the options that are on.
@@ -122,7 +121,7 @@ func (r *Run) Options() (names []string) {
 func (r *Run) Bug() string {
 	comesFromSwitch := func(statement string) bool {
 		turnsOff := func(s ruleSwitch) bool { return s.off == statement }
-		return statement == overwriting || slices.ContainsFunc(ruleSwitches, turnsOff)
+		return statement == overwriting.Text() || slices.ContainsFunc(ruleSwitches, turnsOff)
 	}
 	statements := strings.Split(r.scenario.Bug(), bugs.Separator)
 	return strings.Join(slices.DeleteFunc(statements, comesFromSwitch), bugs.Separator)
@@ -130,19 +129,27 @@ func (r *Run) Bug() string {
 
 // A run with a rule turned off also gets these statements, or no client would ever see the harm. overwriting makes
 // followers obey a leader that lacks committed entries, and continuing keeps the run going after the first violation.
-const (
-	overwriting = "rule commit-is-final false"
-	continuing  = "continue-after-violation"
+var (
+	overwriting = scenario.NewStatement("rule commit-is-final false")
+	continuing  = scenario.NewStatement("continue-after-violation")
 )
+
+// withSetting returns s with a statement such as "seed 7" in place of the same setting.
+func (s Script) withSetting(text string) Script {
+	return s.changedTo(s.draft.WithSetting(scenario.NewStatement(text)))
+}
+
+// WithSeed returns s with the seed that the visitor has typed.
+func (s Script) WithSeed(text string) Script { return s.withSetting("seed " + kv.Quote(text)) }
 
 // WithBug returns s with the known bug of that name, in place of any other bug and of all `rule` statements. If name is
 // "", it only removes those. The scenario's question is removed too.
 func (s Script) WithBug(name string) Script {
-	s = s.withoutQuestion().WithSetting("rule ").WithSetting("bug ")
-	if name == "" {
-		return s
+	draft := s.withoutQuestion().draft.WithoutKeywords("rule", "bug")
+	if name != "" {
+		draft = draft.With(scenario.NewStatement("bug " + kv.Quote(name))).WithSetting(continuing)
 	}
-	return s.WithSetting("bug ", "bug "+kv.Quote(name)).WithSetting(continuing, continuing)
+	return s.changedTo(draft)
 }
 
 // WithRule returns s with a rule or an option turned on or off. name is one of those that [Run.Rules] and [Run.Options]
@@ -151,14 +158,14 @@ func (s Script) WithRule(name string, isOn bool) (Script, error) {
 	i := slices.IndexFunc(ruleSwitches, func(s ruleSwitch) bool { return s.name == name })
 	switch {
 	case name == allOfEtcd && isOn:
-		return s.WithSetting("rules ", "rules etcd"), nil
+		return s.withSetting("rules etcd"), nil
 	case name == allOfEtcd:
-		return s.WithSetting("rules ", labRules), nil
+		return s.withSetting(labRules), nil
 	case name == preVote:
 		// PreVote alone lets a returning member depose a leader that is alive, if its log is complete (thesis §9.6).
-		return s.withOption(preVote, isOn).withOption(stickiness, isOn), nil
+		return s.changedTo(s.draft.WithOption(preVote, isOn).WithOption(stickiness, isOn)), nil
 	case name == checkQuorum:
-		return s.withOption(checkQuorum, isOn), nil
+		return s.changedTo(s.draft.WithOption(checkQuorum, isOn)), nil
 	case i < 0:
 		return s, fmt.Errorf("there is no rule %.40q", name)
 	case ruleSwitches[i].off == fixedTimers:
@@ -170,50 +177,28 @@ func (s Script) WithRule(name string, isOn bool) (Script, error) {
 // withRuleSwitch returns s with a rule turned on or off, and without any known bug. The statement overwriting is in the
 // result only if some rule is off.
 func (s Script) withRuleSwitch(rule *ruleSwitch, isOn bool) Script {
-	// Remove the rule's statement whatever its value is: for "rule quorum true", all that begin with "rule quorum ".
-	prefix := rule.off[:strings.LastIndexByte(rule.off, ' ')+1]
-	s = s.WithSetting("bug ").WithSetting(prefix)
+	off := scenario.NewStatement(rule.off)
+	draft := s.draft.WithoutKeywords("bug").WithoutSetting(off).WithoutSetting(overwriting)
 	if !isOn {
-		s = s.WithSetting(rule.off, rule.off)
+		draft = draft.With(off)
 	}
 
-	s = s.WithSetting(overwriting) // remove it first, because it is a `rule` statement too
-	if isAnyOff := s.setting("rule ") != ""; isAnyOff {
-		s = s.WithSetting(overwriting, overwriting).WithSetting(continuing, continuing)
+	if slices.ContainsFunc(draft.Setup, func(l scenario.Statement) bool { return l.Keyword == off.Keyword }) {
+		draft = draft.With(overwriting).WithSetting(continuing)
 	}
-	return s
+	return s.changedTo(draft)
 }
-
-// withOption returns s with an option turned on or off. The statement `rules` then ends in the option's name, as in
-// "rules etcd pre-vote", or in its negation, as in "rules etcd no-pre-vote".
-func (s Script) withOption(name string, isOn bool) Script {
-	words := without(strings.Fields(cmp.Or(s.setting("rules "), "rules etcd")), name, "no-"+name)
-	if !isOn {
-		name = "no-" + name
-	}
-	return s.WithSetting("rules ", strings.Join(append(words, name), " "))
-}
-
-// electionSetting matches " election 150ms..300ms" or " election 150ms", and captures the shortest timeout.
-var electionSetting = regexp.MustCompile(` election ([\d.]+[a-z]+)\S*`)
 
 // withRandomTimers returns s with random or fixed election timeouts. The shortest timeout stays the same: "150ms"
 // becomes "150ms..300ms" if isOn is set, and the reverse otherwise.
 func (s Script) withRandomTimers(isOn bool) Script {
-	timing := cmp.Or(s.setting("timing "), "timing")
-	shortest := raftsim.DefaultConfig(1).Timing.Election.Min
-	if match := electionSetting.FindStringSubmatch(timing); match != nil {
-		shortest, _ = unit.ParseTime(match[1])
-	}
-
-	timing = fmt.Sprint(electionSetting.ReplaceAllString(timing, ""), " election ", shortest)
+	timing := s.draft.Timing()
+	timing.Election.Max = timing.Election.Min
 	if isOn {
-		timing += fmt.Sprint("..", 2*shortest)
+		timing.Election.Max *= 2
 	}
-	return s.WithSetting("timing ", timing)
+	return s.changedTo(s.draft.WithTiming(timing))
 }
-
-var heartbeatSetting = regexp.MustCompile(` heartbeat \S+`)
 
 // WithElectionTimeout returns the run's script without the visitor's moves, and with text as the shortest election
 // timeout. The timeouts stay random or fixed, as they were. The heartbeat interval becomes a third of the timeout, as
@@ -224,19 +209,17 @@ func (r *Run) WithElectionTimeout(text string) (Script, error) {
 	if err != nil {
 		return Script{}, fmt.Errorf("the election timeout: %w", err)
 	}
-	heartbeat := min(shortest/3/tick*tick, maxHeartbeat) // rounded down to whole ticks
 
 	s := r.Script().until(-1) // all moves are later than that
 	if r.IsOwn() {
 		// Without the moves, the run needs to last only until its last remaining line.
-		s.length = Opening
-		for _, l := range s.lines {
-			s.length = max(s.length, l.at)
-		}
+		s.draft.Length = max(Opening, s.draft.LastTime())
 	}
-	others := cmp.Or(s.setting("timing "), "timing")
-	others = heartbeatSetting.ReplaceAllString(electionSetting.ReplaceAllString(others, ""), "")
-	s = s.WithSetting("timing ", fmt.Sprint(others, " heartbeat ", heartbeat, " election ", shortest))
+
+	timing := s.draft.Timing()
+	timing.Heartbeat = min(shortest/3/tick*tick, maxHeartbeat) // rounded down to whole ticks
+	timing.Election = unit.Range{Min: shortest, Max: shortest}
+	s = s.changedTo(s.draft.WithTiming(timing))
 
 	election := r.world.Config().Timing.Election
 	return s.withRandomTimers(election.Min < election.Max), nil

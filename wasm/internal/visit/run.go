@@ -80,14 +80,17 @@ type Run struct {
 // New returns a run of sc at the time 0. awaitIdle is as in [simshell.New].
 func New(sc *scenario.Scenario, isLive bool, awaitIdle func()) (*Run, error) {
 	r := &Run{IsLive: isLive, awaitIdle: awaitIdle}
-	return r, r.start(parseScript(sc, !isLive))
+	if isLive {
+		return r, r.start(withoutShells(sc), shellLines{})
+	}
+	return r, r.start(splitVisit(sc))
 }
 
 // start resets r to the time 0 of the script s, with a new world and new shells. The shells are expected to send the
 // requests in sent again. After an error, r is unchanged.
 func (r *Run) start(s Script, sent shellLines) error {
-	text, lines := s.format(sent, 0)
-	sc, err := scenario.Parse(text)
+	whole := s.join(sent)
+	sc, err := whole.Parse()
 	if err != nil {
 		return err
 	}
@@ -105,8 +108,8 @@ func (r *Run) start(s Script, sent shellLines) error {
 	r.clients = w.Config().Clients
 	r.played = []playedStep{{}}
 	r.shells = simshell.New(host{r}, r.awaitIdle)
-	r.cast = newCast(sc, lines, r.IsLive)
-	r.adopt(s, sc, lines)
+	r.cast = newCast(sc, whole.Timed, r.IsLive)
+	r.adopt(s, sc, whole.Timed)
 	for _, name := range r.actors {
 		_ = host{r}.AddConnection(name, unit.Time(ctl.DefaultTimeout)) // fails if the scenario has that client
 	}
@@ -118,14 +121,14 @@ func (r *Run) start(s Script, sent shellLines) error {
 }
 
 // adopt makes s the script, and rebuilds the world's schedule and the story's steps from it. It does not move the
-// position. sc and lines are the result of s.format, so they include the requests of the shells.
-func (r *Run) adopt(s Script, sc *scenario.Scenario, lines []line) {
+// position. sc and lines come from s.join, so they include the requests of the shells.
+func (r *Run) adopt(s Script, sc *scenario.Scenario, lines []scenario.Statement) {
 	r.script = s
 	r.scenario = sc
 	r.schedule = sc.Config().Schedule
 	r.world.Driver().ShareSchedule(r.schedule)
 	r.steps = []step{{}}
-	r.addSteps(lines, r.schedule, sc.Captions())
+	r.addSteps(lines)
 }
 
 // Close ends the shells, and any check in progress.
@@ -162,7 +165,7 @@ func (r *Run) HasMoves() bool { return r.script.lastMove() >= 0 }
 func (r *Run) LastMove() unit.Time { return r.script.lastMove() }
 
 // End returns the latest time that the run has reached, or that its script mentions.
-func (r *Run) End() unit.Time { return max(r.head, r.script.length, r.script.lastMove()) }
+func (r *Run) End() unit.Time { return max(r.head, r.script.draft.Length, r.script.lastMove()) }
 
 // IsComplete reports whether Text has the requests of all typed commands. A command sends its requests only when it is
 // simulated, so if the result is false, seek to End first.
@@ -173,8 +176,9 @@ func (r *Run) Text() string {
 	if r.script.source != "" && !r.HasMoves() {
 		return r.script.source
 	}
-	text, _ := r.script.format(r.sent, r.head)
-	return text
+	whole := r.script.join(r.sent)
+	whole.Length = max(whole.Length, r.head)
+	return whole.String()
 }
 
 // SetScript replaces the script by s. It keeps what has happened before the first difference between the two, and
@@ -188,20 +192,20 @@ func (r *Run) SetScript(s Script) error {
 
 	kept := sort.Search(len(r.issued), func(i int) bool { return r.issued[i] > same })
 	sent := shellLines{r.sent.clients, r.sent.requests[:kept]}
-	text, lines := s.format(sent, 0)
-	sc, err := scenario.Parse(text)
+	whole := s.join(sent)
+	sc, err := whole.Parse()
 	if err != nil {
 		return err
 	}
 
 	for _, l := range r.sent.requests[kept:len(r.issued)] {
-		r.sentBytes -= len(l.Text)
+		r.sentBytes -= len(l.Args())
 	}
 	r.sent = sent
 	r.issued = r.issued[:kept]
 
 	r.forgetAfter(same, sc.Length())
-	r.adopt(s, sc, lines)
+	r.adopt(s, sc, whole.Timed)
 	return nil
 }
 
@@ -211,8 +215,8 @@ func (r *Run) SetScript(s Script) error {
 // keepAdditions has turned into a move, or the reverse. The shell has issued it before t, so keeping everything before
 // t would leave the addition in the schedule twice, or not at all.
 func (r *Run) addsMemberAt(t unit.Time, s Script) bool {
-	isAddition := func(l line) bool { return l.at == t && l.addsMember() }
-	return slices.ContainsFunc(r.script.lines, isAddition) || slices.ContainsFunc(s.lines, isAddition)
+	isAddition := func(l scenario.Statement) bool { return l.At == t && len(addedMembers(l)) > 0 }
+	return slices.ContainsFunc(r.script.draft.Timed, isAddition) || slices.ContainsFunc(s.draft.Timed, isAddition)
 }
 
 // forgetAfter discards what has been simulated after the time t: in the position, the timeline, the shells, the
@@ -237,18 +241,18 @@ func (r *Run) forgetAfter(t, length unit.Time) {
 func (r *Run) Extend(part *scenario.Scenario) error {
 	config := part.Config()
 	known := r.world.Config()
-	if config.Members != known.Members || config.Seed != known.Seed || part.Length() < r.script.length {
+	if config.Members != known.Members || config.Seed != known.Seed || part.Length() < r.script.draft.Length {
 		return errors.New("this part does not belong to the run")
 	}
 
-	s, _ := parseScript(part, false)
-	lines := slices.DeleteFunc(s.lines, func(l line) bool { return l.at <= r.script.length })
-	actions := slices.DeleteFunc(config.Schedule, func(a action.Scheduled) bool { return a.At <= r.script.length })
-	r.script.lines = append(r.script.lines, lines...)
-	s.lines = r.script.lines
+	end := r.script.draft.Length
+	s := withoutShells(part)
+	lines := slices.DeleteFunc(s.draft.Timed, func(l scenario.Statement) bool { return l.At <= end })
+	actions := slices.DeleteFunc(config.Schedule, func(a action.Scheduled) bool { return a.At <= end })
+	s.draft.Timed = append(r.script.draft.Timed, lines...) //nolint:gocritic // a live run has no other use for the old one
 	r.script = s
 	r.schedule = append(r.schedule, actions...)
-	r.addSteps(lines, actions, nil)
+	r.addSteps(lines)
 
 	for _, c := range config.Clients {
 		_ = r.world.Driver().AddClient(c) // most are known already
@@ -267,7 +271,7 @@ func (r *Run) Limit() unit.Time {
 	case r.shells.IsFull():
 		return r.head
 	case r.IsLive:
-		return r.script.length
+		return r.script.draft.Length
 	}
 	return unit.MaxDuration
 }
@@ -340,68 +344,68 @@ func (r *Run) runInstant(limit unit.Time, budget int) (work int) {
 
 // nextInstant returns the earliest of these times: a shell wakes, the world has an event, the first of the unseen lines
 // is due, and limit.
-func (r *Run) nextInstant(limit unit.Time, unseen []line) unit.Time {
+func (r *Run) nextInstant(limit unit.Time, unseen []scenario.Statement) unit.Time {
 	at := r.shells.NextWake(limit)
 	if next, ok := r.world.NextStepTime(); ok {
 		at = min(at, next)
 	}
 	if len(unseen) > 0 {
-		at = min(at, unseen[0].at)
+		at = min(at, unseen[0].At)
 	}
 	return at
 }
 
 // linesAfterHead returns the lines of the script that the shells have not seen yet.
-func (r *Run) linesAfterHead() []line {
-	lines := r.script.lines
-	return lines[sort.Search(len(lines), func(i int) bool { return lines[i].at > r.head }):]
+func (r *Run) linesAfterHead() []scenario.Statement {
+	lines := r.script.draft.Timed
+	return lines[sort.Search(len(lines), func(i int) bool { return lines[i].At > r.head }):]
 }
 
 // runShells lets the shells act at the head, which has just advanced. They get the move that is due, if any, and then
 // the answers that they are waiting for. unseen has the lines after the previous head. It returns the work done.
-func (r *Run) runShells(unseen []line) (work int) {
+func (r *Run) runShells(unseen []scenario.Statement) (work int) {
 	if l, ok := r.dueShellMove(unseen); ok {
-		switch l.Kind {
+		switch kindOf(l) {
 		case protocol.MoveType, protocol.MoveInput:
-			r.shells.Type(l.Client, l.Text)
+			r.shells.Type(l.Input.Client, l.Input.Text)
 			work += inputSteps
 		case protocol.MoveStop:
-			job, _ := strconv.Atoi(l.Text)
-			r.shells.Interrupt(l.Client, job)
+			job, _ := strconv.Atoi(l.Input.Text)
+			r.shells.Interrupt(l.Input.Client, job)
 		default:
 		}
 	}
 	work += answerSteps * r.shells.Poll()
 
 	expected := r.expectedRequests()
-	if isOverdue := len(expected) > 0 && expected[0].at <= r.head; isOverdue {
+	if isOverdue := len(expected) > 0 && expected[0].At <= r.head; isOverdue {
 		r.hasDiverged = true
 	}
 	return work
 }
 
-// dueShellMove returns the first of unseen that is due at the head and is not a statement. ok is false if there is
+// dueShellMove returns the first of unseen that is due at the head and is an input. ok is false if there is
 // none, or if its client has no shell. Further moves of the same instant are ignored: only an edited link can have
 // them, and they could keep the engine busy.
-func (r *Run) dueShellMove(unseen []line) (move line, ok bool) {
+func (r *Run) dueShellMove(unseen []scenario.Statement) (move scenario.Statement, ok bool) {
 	for _, l := range unseen {
-		if l.at > r.head {
+		if l.At > r.head {
 			break
 		}
-		if !l.isStatement() {
-			return l, slices.Contains(r.actors, l.Client)
+		if l.IsInput() {
+			return l, slices.Contains(r.actors, l.Input.Client)
 		}
 	}
-	return line{}, false
+	return move, false
 }
 
 // expectedRequests returns the requests that came with a link, and that the shells have yet to send again.
-func (r *Run) expectedRequests() []line { return r.sent.requests[len(r.issued):] }
+func (r *Run) expectedRequests() []scenario.Statement { return r.sent.requests[len(r.issued):] }
 
 // dropCommands starts the run again without its typed commands, because they have not sent the requests that the
 // scenario lists. Those requests stay, as the scenario's own lines.
 func (r *Run) dropCommands() {
-	if err := r.start(parseScript(r.scenario, false)); err != nil {
+	if err := r.start(withoutShells(r.scenario), shellLines{}); err != nil {
 		panic(fmt.Sprint("visit: a scenario is invalid without its comments: ", err))
 	}
 	r.Notice = "The typed commands in this scenario’s comments no longer match its requests, so only those are run."

@@ -32,6 +32,8 @@ export interface Response {
 export type CommandKind =
   /** CmdOpen begins an experiment with the scenario in Text, and returns its Outline. */
   | "open"
+  /** CmdOutline returns the Outline of the scenario in Text, without opening it. */
+  | "outline"
   /** CmdRun returns the Run of Variant with Seed. */
   | "run"
   /** CmdCollect adds the Records of some runs, and returns the Summaries and Gaps of all so far. */
@@ -45,7 +47,11 @@ export type CommandKind =
 
 /** Outline is what is known of an experiment before it runs. */
 export interface Outline {
+  /** Description is the scenario's opening comment. */
+  description: string;
+  /** Variants has one element even if HasVariants is false. */
   variants: string[];
+  hasVariants: boolean;
   measures: string[];
   /** ExpectsOtherVerdict is set if a run can pass without being linearizable. */
   expectsOtherVerdict: boolean;

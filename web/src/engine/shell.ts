@@ -8,8 +8,7 @@ export interface Event {
   job: number;
   text: string;
   prompt: Prompt;
-  /** State is a few words on what a job is doing, such as "watching" or "waiting for the lock". */
-  state?: string;
+  state?: State;
   /** Status is an exit status: 0 for success, and 130 after an interrupt. */
   status?: number;
   note?: Note;
@@ -47,6 +46,21 @@ export type Prompt =
   | "> "
   /** InputPrompt precedes a line that a program reads, such as a comparison of etcdctl txn. */
   | "";
+
+/** State says what a job is doing. The page that shows the job has the words for it. */
+export type State =
+  /** Running is the state of a command that ends in &, and Waiting that of one which was moved out of the foreground. */
+  | "running"
+  | "waiting"
+  /** The states of etcdctl's commands. */
+  | "watching"
+  | "renewing-lease"
+  | "waiting-for-lock"
+  | "holding-lock"
+  | "waiting-to-lead"
+  | "leading"
+  | "listening"
+  | "lost-key";
 
 /** Note is an explanation for the margin. It is not part of the output. */
 export interface Note {

@@ -157,6 +157,8 @@ export type CommandKind =
   | "complete"
   /** CmdDecode returns the text of a file whose bytes are in Text, in base64. */
   | "decode"
+  /** CmdOutline returns the Outline of the scenario in Text, without opening it. */
+  | "outline"
   /** CmdInspect describes the message ID, which was sent at Time. */
   | "inspect"
   /** CmdScenario returns the visit as a scenario, and CmdShare as a link. */
@@ -399,6 +401,10 @@ export interface Result {
   notice?: string;
   /** Saved is the scenario that restores the visit, if that has changed. */
   saved?: string;
+  /** SavedLines comes with Saved, and is like Outline.Lines. */
+  savedLines?: OutlineLine[];
+  /** Outline is the result of CmdOutline. */
+  outline?: Outline;
   /** Link is a URL fragment, and Text a scenario or a history. */
   link?: string;
   text?: string;
@@ -552,7 +558,7 @@ export interface CrossCheck {
 export interface Job {
   number: number;
   text: string;
-  state: string;
+  state?: shell.State;
 }
 
 /** Lane is the place of a client's last read, or of its watch, among the revisions of the store. */
@@ -596,6 +602,22 @@ export interface Problem {
   line: number;
   column: number;
   text: string;
+}
+
+/** OutlineLine is a line of a scenario in canonical form. IsTimed is set unless it's a setting or a comment. */
+export interface OutlineLine {
+  text: string;
+  isTimed?: boolean;
+}
+
+/** Outline contains what the page needs to list saved visits and tell them apart. */
+export interface Outline {
+  /** Heading is the first line of the opening comment. */
+  heading: string;
+  /** LastActions contains up to two actions or typed commands. */
+  lastActions: string[];
+  /** Lines contains everything that somebody wrote or did, but not what the engine derives from that. */
+  lines: OutlineLine[];
 }
 
 /** Grade says whether a run would be accepted as homework. */

@@ -106,7 +106,7 @@ function usualCommands(player: Player, card: Card): MenuItem[] {
 }
 
 function stopItem(player: Player, { client }: Card, job: Job): MenuItem {
-  const label = job.state === "holding the lock" ? "Unlock" : "Stop";
+  const label = job.state === "holding-lock" ? "Unlock" : "Stop";
   return {
     label,
     hint: job.text,

@@ -45,7 +45,7 @@ export function openRun(
     const scenario = player.saved.value;
     const origin = originOf(command, scenario);
     draft.value = null;
-    setOpened({ visit: { scenario, time: 0, draft: "", origin, isChanged: isOwn } }, isOwn);
+    setOpened(player, { visit: { scenario, time: 0, draft: "", origin, isChanged: isOwn } }, isOwn);
     resetView(origin);
     return true;
   });
@@ -80,7 +80,7 @@ export function resume(player: Player, { visit, version }: SavedVisit): Promise<
     const frame = player.frame.value;
     const hasDiverged = mark !== undefined && frame?.time === mark.time && frame.hash !== mark.hash;
     draft.value = visit.draft === "" ? null : { text: visit.draft, problem: null };
-    setOpened({ visit: { ...visit, scenario: player.saved.value }, version });
+    setOpened(player, { visit: { ...visit, scenario: player.saved.value }, version });
 
     if (time > Math.max(1, visit.time)) await player.goTo(visit.time);
     if (hasDiverged)

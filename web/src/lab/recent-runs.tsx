@@ -1,14 +1,18 @@
+import type { Outline, OutlineLine } from "../engine/types";
 import type { Player } from "../shared/player";
 import { VersionList } from "../shared/saved-work";
 import type { Version } from "../shared/storage";
 import { closeMenu } from "./menu";
 import { returnToRun } from "./open";
+import { useOutlines } from "./outlines";
 import { missingLines, parseVisit, recentRuns, runShelf, type Visit } from "./saved-visit";
 import { isShown } from "./url-params";
 
 /** The list of all runs that the visitor has changed. Even an unreadable one can be downloaded. */
 export function RecentRuns({ player }: { player: Player }) {
   const versions = recentRuns();
+  const scenarios = versions.flatMap(({ text }) => parseVisit(text)?.scenario ?? []);
+  const outlines = useOutlines(scenarios, (command) => player.send(command));
   const open = (version: Version) => {
     const visit = parseVisit(version.text);
     closeMenu();
@@ -17,7 +21,7 @@ export function RecentRuns({ player }: { player: Player }) {
   };
   if (versions.length === 0) return <p class="item">Any run that you change will appear here.</p>;
 
-  const titles = titlesOf(versions);
+  const titles = titlesOf(versions, outlines);
   return (
     <VersionList
       shelf={runShelf()}
@@ -30,28 +34,37 @@ export function RecentRuns({ player }: { player: Player }) {
 }
 
 /** Names the readable runs, by key. If several would have the same name, each adds a line that sets it apart. */
-function titlesOf(versions: Version[]): Map<string, string> {
+function titlesOf(
+  versions: Version[],
+  outlines: ReadonlyMap<string, Outline | undefined>,
+): Map<string, string> {
   const runs = versions.flatMap(({ key, text }) => {
     const visit = parseVisit(text);
-    return visit ? [{ key, title: describe(visit), text: `${visit.draft}\n${visit.scenario}` }] : [];
+    if (!visit) return [];
+
+    const outline = outlines.get(visit.scenario);
+    const unrun = visit.draft.split("\n").map((text) => ({ text }));
+    const title = outline ? describe(visit, outline) : "A saved run";
+    return [{ key, title, lines: [...unrun, ...(outline?.lines ?? [])] }];
   });
   return new Map(
     runs.map((run) => {
       const twins = runs.filter((other) => other !== run && other.title === run.title);
       const line = rarestLine(
-        run.text,
-        twins.map(({ text }) => text),
+        run.lines,
+        twins.map(({ lines }) => lines),
       );
       return [run.key, line ? `${run.title} · ${shorten(line)}` : run.title];
     }),
   );
 }
 
-/** Returns the first line of `text` that the most of `others` lack, or "" if they have all of its lines. */
-function rarestLine(text: string, others: string[]): string {
+/** Returns the first of `lines` that the most of `others` lack, or "" if they have all of them. */
+function rarestLine(lines: OutlineLine[], others: OutlineLine[][]): string {
   const counts = new Map<string, number>();
-  for (const line of others.flatMap((other) => [...new Set(missingLines(text, other))]))
-    if (line.trim() !== "") counts.set(line, (counts.get(line) ?? 0) + 1);
+  for (const other of others)
+    for (const line of new Set(missingLines(lines, other).map(({ text }) => text)))
+      if (line.trim() !== "") counts.set(line, (counts.get(line) ?? 0) + 1);
   return [...counts].sort(([, a], [, b]) => b - a)[0]?.[0] ?? "";
 }
 
@@ -59,15 +72,9 @@ function rarestLine(text: string, others: string[]): string {
 const shorten = (line: string) => (line.length > 50 ? `${line.slice(0, 24)}…${line.slice(-24)}` : line);
 
 /** Names a run by its question and its last two actions. */
-function describe({ scenario, draft }: Visit): string {
-  const title = /^# (?!at \d)(.{1,60})/m.exec(scenario)?.[1];
-  const actions = [...scenario.matchAll(/^(?:# )?at \S+ (?!timeout S1$|say |mark )(.*)$/gm)]
-    .map(([, action = ""]) => action)
-    .filter((action) => !action.endsWith("# etcdctl"))
-    .map((action) => action.replace(/ # move$/, "").replace(/^type \S+ "(.*)"$/, "$1"));
-  const parts = actions.slice(-2).map((action) => (action.length > 40 ? `${action.slice(0, 40)}…` : action));
-  if (draft !== "") parts.push("unrun text");
-  return [title, parts.join(", ")].filter(Boolean).join(" · ") || "A cluster with your settings";
+function describe({ draft }: Visit, { heading, lastActions }: Outline): string {
+  const parts = draft === "" ? lastActions : [...lastActions, "unrun text"];
+  return [heading, parts.join(", ")].filter(Boolean).join(" · ") || "A cluster with your settings";
 }
 
 function fileOf({ text }: Version): [string, string] {

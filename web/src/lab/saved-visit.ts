@@ -2,6 +2,7 @@
 // may be a run that nobody has changed.
 
 import { effect, signal } from "@preact/signals";
+import type { OutlineLine } from "../engine/types";
 import type { Player } from "../shared/player";
 import { readSetting, Shelf, type Version, writeSetting } from "../shared/storage";
 import { draft } from "./state";
@@ -124,13 +125,15 @@ export function currentVisit(player: Player): Visit | null {
   };
 }
 
-/** The visit as it was last saved or opened, and when it was opened. */
+/** The visit as it was last saved or opened, its lines, and when it was opened. */
 let known: Visit | null = null;
+let knownLines: OutlineLine[] = [];
 let openedAt = 0;
 
 /** Notes which visit has just been opened. Only a later change will be saved, unless `isNewWork` is set. */
-export function setOpened({ visit, version }: SavedVisit, isNewWork = false): void {
+export function setOpened(player: Player, { visit, version }: SavedVisit, isNewWork = false): void {
   known = isNewWork ? null : visit;
+  knownLines = player.savedLines;
   openedAt = Date.now();
   if (!urlParams.embed) runShelf().open(version);
   openedVisit.value = visit;
@@ -145,31 +148,32 @@ export function saveVisit(player: Player): void {
   if (visit.scenario === known?.scenario && visit.draft === known.draft) {
     shelf.amend(JSON.stringify(visit));
   } else {
-    if (known && isRewritten(known, visit.scenario)) keepSeparately(known);
+    if (known && isRewritten(known, knownLines, player.savedLines)) keepSeparately(known);
     shelf.save(visit.isChanged ? JSON.stringify(visit) : "");
     known = visit;
+    knownLines = player.savedLines;
   }
   writeSetting(tabKey, JSON.stringify({ ...visit, key: shelf.current?.key, openedAt }), "sessionStorage");
 }
 
 /**
- * Reports whether a visit would lose a line by becoming the scenario `after`, as happens when the visitor runs another
- * text or rewinds past their moves. Only two losses don't count: a setting changed with a control, and an undone move.
+ * Reports whether a visit would lose a line by changing from `before` to `after`, as happens when the visitor runs
+ * another text or rewinds past their moves. Only two losses don't count: a setting changed with a control, and an
+ * undone move.
  */
-function isRewritten(before: Visit, after: string): boolean {
-  const lost = missingLines(before.scenario, after);
+function isRewritten(visit: Visit, before: OutlineLine[], after: OutlineLine[]): boolean {
+  const lost = missingLines(before, after);
   if (lost.length !== 1) return lost.length > 1;
 
-  const isTyped = before.draft !== "";
-  const isAction = lost.some((line) => /^(# )?at /.test(line));
-  return isTyped || (isAction && missingLines(after, before.scenario).length > 0);
+  const isTyped = visit.draft !== "";
+  const isAction = lost.some((line) => line.isTimed);
+  return isTyped || (isAction && missingLines(after, before).length > 0);
 }
 
-/** Returns the lines of `scenario` that `other` lacks, apart from those that the engine derives from the moves. */
-export function missingLines(scenario: string, other: string): string[] {
-  const present = new Set(other.split("\n"));
-  const isDerived = (line: string) => line.startsWith("run ") || line.endsWith("# etcdctl");
-  return scenario.split("\n").filter((line) => !present.has(line) && !isDerived(line));
+/** Returns the lines that `other` lacks. */
+export function missingLines(lines: OutlineLine[], other: OutlineLine[]): OutlineLine[] {
+  const present = new Set(other.map(({ text }) => text));
+  return lines.filter(({ text }) => !present.has(text));
 }
 
 /** Leaves a visit in the list of recent runs, without its unrun text, which moves on to the next version. */

@@ -1,6 +1,6 @@
 import { batch, signal, useComputed } from "@preact/signals";
 import { type Engine, type FrameUpdate, WorkerEngine } from "../engine/client";
-import type { Command, Frame, Move, Problem, Result } from "../engine/types";
+import type { Command, Frame, Move, OutlineLine, Problem, Result } from "../engine/types";
 import type { SceneProps } from "./figure/scene";
 import { prefersReducedMotion } from "./motion";
 import { second } from "./time";
@@ -32,6 +32,8 @@ export class Player {
   readonly notice = signal("");
   /** The scenario that restores the visit. */
   readonly saved = signal("");
+  /** The lines of `saved` that somebody wrote or did, without those that the engine derives from them. */
+  savedLines: OutlineLine[] = [];
   /** Whether a command takes long. `cancel` ends it. */
   readonly isSlow = signal(false);
   readonly fatalError = signal("");
@@ -248,6 +250,7 @@ export class Player {
       this.stop(result.problem?.text ?? "");
     }
     if (result.notice) this.notice.value = result.notice;
+    if (result.savedLines) this.savedLines = result.savedLines;
     if (result.saved) this.saved.value = result.saved;
     if (update.members || this.frame.value) this.frame.value = { ...this.frame.value, ...update } as Frame;
 

@@ -1,4 +1,5 @@
 import { useEffect, useRef } from "preact/hooks";
+import type { State } from "../engine/shell";
 import { Input } from "../shared/command-input";
 import { pageUrl } from "../shared/site";
 import { SiteHeader } from "../shared/site-header";
@@ -208,16 +209,33 @@ function Jobs({ session, onSuggestion }: TerminalProps) {
   );
 }
 
+const stateNames: Record<State, string> = {
+  running: "running",
+  waiting: "waiting",
+  watching: "watching",
+  "renewing-lease": "renewing the lease",
+  "waiting-for-lock": "waiting for the lock",
+  "holding-lock": "holding the lock",
+  "waiting-to-lead": "waiting to lead",
+  leading: "leading",
+  listening: "listening",
+  "lost-key": "lost its key",
+};
+
+const isStuck = ({ state }: Job) =>
+  ["waiting", "waiting-for-lock", "waiting-to-lead", "lost-key"].includes(state);
+
+function describeExit(status = 0): string {
+  return status === 0 ? "ended" : status === 130 ? "stopped" : `exit status ${status}`;
+}
+
 function JobHead({ job, session }: { job: Job; session: Session }) {
   return (
     <div class="job-head echo">
       <span data-prompt="$ ">{job.command}</span>
       <small class="note">
-        <b
-          class={job.running ? `running ${/^(waiting|lost)/.test(job.state) ? "waiting" : ""}` : ""}
-          role="status"
-        >
-          {job.state}
+        <b class={job.running ? `running ${isStuck(job) ? "waiting" : ""}` : ""} role="status">
+          {job.running ? stateNames[job.state] : describeExit(job.status)}
         </b>
         <button
           type="button"

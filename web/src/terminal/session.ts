@@ -1,7 +1,7 @@
 import { batch, signal } from "@preact/signals";
 import type { Figures } from "../engine/board";
 import { type Interpreter, startInterpreter } from "../engine/interpreter";
-import type { Event, Prompt } from "../engine/shell";
+import type { Event, Prompt, State } from "../engine/shell";
 import type { Command, Message } from "../engine/terminal-types";
 import { registerServiceWorker } from "../shared/offline";
 import { requestPersistence } from "../shared/storage";
@@ -15,8 +15,10 @@ import { Snapshots } from "./snapshots";
 export interface Job {
   id: number;
   command: string;
-  /** What the job is doing, or how it has ended. */
-  state: string;
+  /** What the job is doing, or did last. */
+  state: State;
+  /** Its exit status, once it has ended. */
+  status?: number;
   running: boolean;
   screen: Screen;
 }
@@ -264,14 +266,14 @@ export class Session {
   }
 
   #show(event: Event): void {
-    const { kind, job: id, text, state = "", status } = event;
+    const { kind, job: id, text, state = "running", status = 0 } = event;
     const job = this.#jobs.get(id);
     if (kind === "started") {
       for (const old of this.#jobs.values()) if (!old.running) this.#jobs.delete(old.id);
       this.#jobs.set(id, { id, command: text, state, running: true, output: new Scrollback(maxJobLines) });
     } else if (job) {
       if (kind === "changed") job.state = state;
-      if (kind === "ended") Object.assign(job, { running: false, state: describeExit(status) });
+      if (kind === "ended") Object.assign(job, { running: false, status });
       job.output.add(event);
     } else if (kind === "echo" && event.prompt === "$ " && text.trim() === "clear") {
       this.#output.clear();
@@ -310,8 +312,4 @@ export class Session {
       });
     }, this.#nextPublish - performance.now());
   }
-}
-
-function describeExit(status = 0): string {
-  return status === 0 ? "ended" : status === 130 ? "stopped" : `exit status ${status}`;
 }

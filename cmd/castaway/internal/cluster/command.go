@@ -392,9 +392,9 @@ func (o *options) fileLines(keywords ...string) (lines []string) {
 	if o.file == nil {
 		return nil
 	}
-	for line := range o.file.Lines() {
-		if keyword, _, _ := strings.Cut(line, " "); slices.Contains(keywords, keyword) {
-			lines = append(lines, line)
+	for statement := range o.file.Statements() {
+		if slices.Contains(keywords, statement.Keyword) {
+			lines = append(lines, statement.Text())
 		}
 	}
 	return lines

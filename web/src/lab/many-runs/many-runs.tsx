@@ -35,7 +35,7 @@ export function ManyRuns({ player }: { player: Player }) {
 
 function ExperimentView({ experiment, player }: { experiment: Experiment; player: Player }) {
   const [view, setView] = useState<"plot" | "table" | "editor">("plot");
-  const { heading, caption } = describeScenario(experiment.text);
+  const { heading, caption } = describeScenario(experiment.outline.value);
   const data = useMemo(
     () => ({ rows: experiment.rows(measure.value.name), measure: measure.value, seeds: experiment.seeds }),
     [experiment, experiment.results.value, measure.value],
@@ -54,7 +54,7 @@ function ExperimentView({ experiment, player }: { experiment: Experiment; player
 
   return (
     <>
-      <h1>{heading}</h1>
+      <h1>{experiment.outline.value || experiment.problem.value ? heading : "Many runs"}</h1>
       <div class="runs-about">
         <p class="runs-caption">{caption}</p>
         {experiment.isComplete && view === "plot" && <p class="runs-legend">Each dot is one run.</p>}

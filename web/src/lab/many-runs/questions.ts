@@ -1,3 +1,5 @@
+import type { Outline } from "../../engine/many-runs";
+
 /** A scenario, with the measure and the number of seeds that answer it. */
 export interface Question {
   title: string;
@@ -40,10 +42,9 @@ export function ownQuestion(text: string, hasMoves: boolean): Question {
 /** The longest first sentence that is still a heading. */
 const maxHeadingLength = 60;
 
-/** Divides the first comment of a scenario into a heading and a caption. */
-export function describeScenario(text: string): { heading: string; caption: string } {
-  const comment = (/(^#(?! at \d).*\r?\n)+/m.exec(text)?.[0] ?? "").replace(/\s*^#+/gm, "").trim();
-  const [first = "", second = ""] = comment.split(/(?<=[.?!]) (.*)/);
+/** Divides the opening comment of a scenario into a heading and a caption. */
+export function describeScenario(outline: Outline | undefined): { heading: string; caption: string } {
+  const [first = "", second = ""] = (outline?.description ?? "").split(/(?<=[.?!]) (.*)/);
   if (first === "" || first.length > maxHeadingLength)
     return { heading: "This scenario, with many seeds", caption: first };
   return { heading: first, caption: second };

@@ -57,7 +57,7 @@ export function ShareExperiment({ experiment, data }: { experiment: Experiment; 
   };
   const copy = async () => setStatus(await copyToClipboard(url, field.current));
   const save = () =>
-    saveImage(describeScenario(experiment.text).heading, data).catch(() =>
+    saveImage(describeScenario(experiment.outline.value).heading, data).catch(() =>
       setStatus("The image can't be saved."),
     );
 

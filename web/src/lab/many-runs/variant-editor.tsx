@@ -1,7 +1,9 @@
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
+import type { Outline } from "../../engine/many-runs";
 import { SavedWork } from "../../shared/saved-work";
 import type { Version } from "../../shared/storage";
 import { Editor, moveCursorTo } from "../editor";
+import { useOutlines } from "../outlines";
 import { urlParams } from "../url-params";
 import { Experiment } from "./experiment";
 import { describeScenario } from "./questions";
@@ -91,22 +93,39 @@ export function VariantEditor({ experiment, onDone }: { experiment: Experiment; 
             {problem.text}
           </p>
         )}
-        {!urlParams.embed && (
-          <SavedWork
-            title="Saved variants"
-            shelf={variantShelf}
-            versions={variantShelf.watch()}
-            describe={describe}
-            onOpen={open}
-          />
-        )}
+        {!urlParams.embed && <SavedVariants experiment={experiment} onOpen={open} />}
       </div>
     </div>
   );
 }
 
-function describe(version: Version): string {
-  const text = parseVariants(version)?.text ?? "";
-  const names = [...text.matchAll(/^variant (.*)/gm)].map(([, name]) => name);
-  return [describeScenario(text).heading, names.join(", ")].filter(Boolean).join(" · ");
+function SavedVariants({
+  experiment,
+  onOpen,
+}: {
+  experiment: Experiment;
+  onOpen: (version: Version) => void;
+}) {
+  const versions = variantShelf.watch();
+  const scenarios = versions
+    .flatMap((version) => parseVariants(version) ?? [])
+    .flatMap(({ text, ran }) => [text, ran]);
+  const outlines = useOutlines(scenarios, (command) => experiment.call(command));
+  return (
+    <SavedWork
+      title="Saved variants"
+      shelf={variantShelf}
+      versions={versions}
+      describe={(version) => describe(version, outlines)}
+      onOpen={onOpen}
+    />
+  );
+}
+
+/** Names saved variants. If their text has an error, the name comes from the last text that ran. */
+function describe(version: Version, outlines: ReadonlyMap<string, Outline | undefined>): string {
+  const { text = "", ran = "" } = parseVariants(version) ?? {};
+  const outline = outlines.get(text) ?? outlines.get(ran);
+  const names = outline?.hasVariants ? outline.variants : [];
+  return [describeScenario(outline).heading, names.join(", ")].filter(Boolean).join(" · ");
 }
