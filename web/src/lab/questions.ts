@@ -1,12 +1,15 @@
 // The lab's questions. Each is a scenario in examples/questions, which Go's tests check against its answer.
 
+import { questionTexts } from "../engine/questions";
 import type { IconName } from "../shared/figure/targets";
+
+type Name = keyof typeof questionTexts;
 
 export interface Topic {
   title: string;
   icon: IconName;
   /** Its questions, in the order of the menu. */
-  names: string[];
+  names: Name[];
 }
 
 export const topics: Topic[] = [
@@ -50,12 +53,9 @@ const scenarios = import.meta.glob<string>("../../../examples/questions/*.scenar
   eager: true,
 });
 
-/** A scenario's opening comment is its question, and the caption that is marked as such is the answer. */
-function readQuestion(name: string, topic: Topic): Question {
+function questionOf(name: Name, topic: Topic): Question {
   const scenario = scenarios[`../../../examples/questions/${name}.scenario`] ?? "";
-  const title = /^# (.*)/m.exec(scenario)?.[1] ?? "";
-  const answer = / say '(.*)' # answer$/m.exec(scenario)?.[1] ?? "";
-  return { name, topic, title, answer, scenario, isAboutStore: aboutStore.includes(name) };
+  return { name, topic, ...questionTexts[name], scenario, isAboutStore: aboutStore.includes(name) };
 }
 
-export const questions = topics.flatMap((topic) => topic.names.map((name) => readQuestion(name, topic)));
+export const questions = topics.flatMap((topic) => topic.names.map((name) => questionOf(name, topic)));
