@@ -53,7 +53,7 @@ var guides = []guide{
 		page: "teach/your-raft.md", file: "castaway_test.go", hasRaft: true,
 		command: "go test -v -run Castaway .", want: "holds that mutex, which it locked here",
 	},
-	{page: "test/state-machines.md", file: "votes_test.go", command: "go test", want: "PASS\nok"},
+	{page: "test/state-machines.md", file: "votes_test.go", needsTidy: true, command: "go test", want: "PASS\nok"},
 	installGuide,
 }
 
@@ -65,11 +65,11 @@ func TestFromClone(t *testing.T) {
 	}
 	for _, g := range guides {
 		t.Run(g.page, func(t *testing.T) {
-			clone := "~/castaway"
-			if g.hasModule { // go mod edit -replace doesn't get a tilde expanded
-				clone = "$HOME/castaway"
+			step := "go mod edit -replace"
+			if g.hasRaft { // a workspace leaves the go.mod of a course unchanged
+				step = "go work init"
 			}
-			g.run(t, g.setUp(t, offline, codeBlock(t, g.page, "sh", clone)))
+			g.run(t, g.setUp(t, offline, codeBlock(t, g.page, "sh", step)))
 		})
 	}
 

@@ -18,7 +18,8 @@ var fencedBlock = regexp.MustCompile("(?s)```(\\w+)\n(.*?)```")
 // that the lab then saves the scenario on the page.
 func TestQuickstart(t *testing.T) {
 	bin := t.TempDir()
-	shell{dir: root}.succeed(t, "go mod download && go build -buildvcs=false -o '"+bin+"' ./cmd/castaway")
+	shell{dir: root}.succeed(t, "go mod download && go mod tidy -diff") // so that the page's tidy works offline
+	shell{dir: root}.succeed(t, "go build -buildvcs=false -o '"+bin+"' ./cmd/castaway")
 	user := shell{t.TempDir(), []string{"GOPROXY=off", "GOSUMDB=off", "PATH=" + bin + ":" + os.Getenv("PATH")}}
 	if !depth.Complete() {
 		user.env = append(user.env, "CASTAWAY_SEEDS=5")
