@@ -1,10 +1,9 @@
-// How runs get into and out of the lab: the editor, files, links, reloads, embeds, offline use and hostile input.
+// How runs get into and out of the lab: the editor, files, links, reloads, embeds, and hostile input.
 import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { binary, root, servePlayground } from "./browser.mjs";
 import { audit, expect, interceptEngine, test } from "./fixtures.mjs";
-import { serveStatic } from "./static.mjs";
 
 const faultFree = "castaway 1\nmembers 3\nseed 5\nrun 10s\n";
 const castaway = (input, ...args) => execFileSync(binary, [...args, "-"], { input, encoding: "utf8" });
@@ -242,26 +241,6 @@ for (const url of ["./", "lab.html"]) {
     await expect(other.page).toHaveURL(/lab\.html#s=2\./);
   });
 }
-
-test.describe(() => {
-  test.use({ serviceWorkers: "allow" });
-
-  test("works from a subfolder of a static server, and then offline", async ({ page, p, servers }) => {
-    const server = servers.add(await serveStatic(join(root, "bin", "site"), "/some/where/"));
-    await p.open(`${server.url}lab.html`);
-    const cached = async () => {
-      await navigator.serviceWorker.ready;
-      return (await (await caches.open((await caches.keys())[0])).keys()).map(({ url }) => url).join();
-    };
-    await expect.poll(() => page.evaluate(cached)).toMatch(/castaway-.{8}\.wasm/);
-    server.stop();
-    await page.reload();
-    await expectResponsive(p);
-    // Pages of single bugs are not cached, so the service worker redirects to bugs.html.
-    await page.goto(`${server.url}bugs/vote-not-persisted.html`);
-    await expect(page.locator(".shown .f-scene .f-member").first()).toBeVisible();
-  });
-});
 
 test("castaway.html runs from a file, alone", async ({ p, context }) => {
   const file = `file://${join(root, "bin", "site", "castaway.html")}`;

@@ -15,7 +15,7 @@ export function serveStatic(folder, path = "/", send = (response, body) => respo
     const name = pathname.startsWith(path) ? normalize(pathname.slice(path.length)) : "..";
     try {
       if (name.startsWith("..")) throw new Error("not in the folder");
-      const file = join(folder, name === "." || name === "" ? "index.html" : name);
+      const file = join(folder, name, pathname.endsWith("/") ? "index.html" : "");
       const body = await readFile(file);
       response.setHeader("Content-Type", types[extname(file)] ?? "application/octet-stream");
       await send(response, body);

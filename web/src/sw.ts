@@ -1,12 +1,15 @@
-// The service worker, which makes the playground work offline after the first visit. The build fills in the
-// list of files and a hash of their contents.
+// The service worker, which makes visited pages work offline. The build fills in the list of files and a hash of
+// their contents.
+//
+// Each version of the site has its own cache, which is filled in one step. After an update, the previous worker stays
+// in charge until its last tab closes, even though it's already serving the new pages. A worker therefore reads the
+// caches of all versions, and it accepts files that its own version doesn't list.
 
 /** The part of a service worker's global scope that this file uses. */
 interface WorkerScope {
-  location: Location;
   registration: { scope: string };
   addEventListener(type: "install" | "activate", listener: (event: ExtendableEvent) => void): void;
-  addEventListener(type: "message", listener: (event: ExtendableEvent & { data: unknown }) => void): void;
+  addEventListener(type: "message", listener: (event: ExtendableEvent & { data: string[] }) => void): void;
   addEventListener(type: "fetch", listener: (event: FetchEvent) => void): void;
 }
 
@@ -25,120 +28,128 @@ export {};
 
 declare const __PRECACHE__: { version: string; files: string[]; pages: string[]; onDemand: string[] };
 
-/** The service worker's global scope. */
 const scope = globalThis as unknown as WorkerScope;
+const { version, files, pages, onDemand } = __PRECACHE__;
 
 /** The base URL of the site, with a trailing slash. */
 const root = scope.registration.scope;
-const { version, files, pages, onDemand } = __PRECACHE__;
-// All sites on an origin share its caches, so cache names include this site's base URL.
 
-/** The name prefix shared by the offline caches of all builds of this site. */
-const cachePrefix = `castaway ${root} `;
+// All sites on an origin share its caches, so the names include this site's base URL.
+const versionPrefix = `castaway ${root} `;
+const versionCache = versionPrefix + version;
 
-/** The name of the offline cache for this build. */
-const cacheName = cachePrefix + version;
+/** Visited guides outlive an update. Each is stored with its own script and styles, so it needs no version. */
+const guideCache = `castaway-guides ${root}`;
 
-/** A page is served from the cache if the network does not respond within this time. */
+/** A page that takes longer than this to arrive in full is served from the cache. */
 const networkTimeoutMs = 3000;
 
 scope.addEventListener("install", (event) => event.waitUntil(precache()));
 
-scope.addEventListener("activate", (event) => event.waitUntil(deleteOldCaches()));
+scope.addEventListener("activate", (event) => event.waitUntil(replaceOlderVersions()));
 
-scope.addEventListener("message", (event) => event.waitUntil(cacheOnDemand(String(event.data))));
+scope.addEventListener("message", (event) => event.waitUntil(keep(event.data)));
 
 scope.addEventListener("fetch", (event) => {
   const { request } = event;
-  if (request.method !== "GET") return;
-  const url = new URL(request.url);
-  const name = pageAt(url);
-  const fallback = subpageFallback(url);
-  if (name) event.respondWith(networkFirst(request, name));
-  else if (fallback) event.respondWith(fetch(request).catch(() => Response.redirect(fallback)));
-  else if (isPrecached(url)) event.respondWith(cacheFirst(request));
+  if (request.method !== "GET" || !request.url.startsWith(root)) return;
+  if (isAsset(request.url)) event.respondWith(cacheFirst(request));
+  else if (request.mode === "navigate" || isGuide(request.url)) event.respondWith(networkFirst(request));
 });
 
-/**
- * Downloads the site into the offline cache. Asset names contain a content hash, so only the HTML pages must
- * bypass the HTTP cache. A file of onDemand is included only if an older version of it is cached.
- */
+/** An asset's name contains a hash of its contents, so a cached copy is never stale. */
+const isAsset = (url: string) => /^(docs\/)?assets\//.test(url.slice(root.length));
+
+const isGuide = (url: string) => url.startsWith(`${root}docs/`);
+
+/** Returns the URL under which a file is cached. */
+const cacheKey = (url: string) => url.replace(/(index\.html)?([?#].*)?$/, "");
+
+/** Returns the URL of an asset without its hash, which is the same in all versions of the site. */
+const withoutHash = (url: string) => url.replace(/-[\w-]{8}(\.\w+)$/, "$1");
+
+/** Returns the names of the versions' caches, oldest first. */
+const versionCaches = async () => (await caches.keys()).filter((name) => name.startsWith(versionPrefix));
+
+/** Downloads this version of the site. A file of onDemand is included only if the visitor has used it before. */
 async function precache(): Promise<void> {
-  const cache = await caches.open(cacheName);
-  const fresh = pages.map((name) => new Request(pageUrl(name), { cache: "no-cache" }));
-  const used = await cachedAssets();
-  const wanted = files.filter((f) => !onDemand.includes(f) || used.has(withoutHash(root + f)));
-  await cache.addAll([...fresh, ...wanted.map((f) => root + f)]);
+  const cached = await Promise.all(
+    (await versionCaches()).map(async (name) => (await caches.open(name)).keys()),
+  );
+  const used = new Set(cached.flat().map((request) => withoutHash(request.url)));
+  const wanted = files.filter((file) => !onDemand.includes(file) || used.has(withoutHash(root + file)));
+  const freshPages = pages.map((name) => new Request(cacheKey(root + name), { cache: "no-cache" }));
+
+  const cache = await caches.open(versionCache);
+  await cache.addAll([...freshPages, ...wanted.map((file) => root + file)]);
 }
 
-/** Returns the URL of an asset without its content hash, which is the same in all versions of the site. */
-function withoutHash(url: string): string {
-  return url.replace(/-[\w-]{8}(\.\w+)$/, "$1");
+/** Deletes the caches of older versions, after taking over the files that they have kept for this one. */
+async function replaceOlderVersions(): Promise<void> {
+  const cache = await caches.open(versionCache);
+  for (const url of onDemand.map((file) => root + file)) {
+    const kept = await findCached(url);
+    if (kept && !(await cache.match(url))) await cache.put(url, kept);
+  }
+
+  const names = await versionCaches();
+  await Promise.all(names.slice(0, names.indexOf(versionCache)).map((name) => caches.delete(name)));
 }
 
-/** Returns the URLs of the files that any version of the site has cached, without their hashes. */
-async function cachedAssets(): Promise<Set<string>> {
-  const names = (await caches.keys()).filter((key) => key.startsWith(cachePrefix));
-  const requests = await Promise.all(names.map(async (name) => (await caches.open(name)).keys()));
-  return new Set(requests.flat().map((request) => withoutHash(request.url)));
+/** Caches the files that a page reports using. It stores all or none, so a guide never lacks its styles. */
+async function keep(urls: string[]): Promise<void> {
+  const missing = new Set<string>();
+  for (const url of urls) {
+    if (!isAsset(url) || !(await findCached(url))) missing.add(cacheKey(url));
+  }
+
+  const cache = await caches.open(urls.some(isGuide) ? guideCache : versionCache);
+  await cache.addAll([...missing]);
 }
 
-/** Adds a file of onDemand to the offline cache, after a page has reported that it uses the file. */
-async function cacheOnDemand(url: string): Promise<void> {
-  const cache = await caches.open(cacheName);
-  if (onDemand.some((f) => root + f === url) && !(await cache.match(url))) await cache.add(url);
+/** Returns the newest cached copy of a file. */
+async function findCached(url: string): Promise<Response | undefined> {
+  const names = isGuide(url) ? [guideCache] : await versionCaches();
+  for (const cacheName of names.toReversed()) {
+    const response = await caches.match(cacheKey(url), { cacheName, ignoreVary: true });
+    if (response) return response;
+  }
+  return undefined;
 }
 
-/** Deletes the files of older versions. It runs when no page of an older version is open any more. */
-async function deleteOldCaches(): Promise<void> {
-  const old = (await caches.keys()).filter((key) => key.startsWith(cachePrefix) && key !== cacheName);
-  await Promise.all(old.map((key) => caches.delete(key)));
+async function cacheFirst(request: Request): Promise<Response> {
+  return (await findCached(request.url)) ?? fetch(request);
 }
 
-/** Returns the absolute URL of the HTML file `name`. index.html maps to the site's root. */
-function pageUrl(name: string): string {
-  return new URL(name === "index.html" ? "./" : name, root).href;
-}
+/** Prefers the network, so that an update appears at once, unless the connection or the server is failing. */
+async function networkFirst(request: Request): Promise<Response> {
+  const substitute = (await findCached(request.url)) ?? redirectToParent(request.url);
+  if (!substitute) return fetch(request);
 
-/** Returns the file name of the page at a URL, or undefined if the URL is not a page. */
-function pageAt(url: URL): string | undefined {
-  const requested = `${url.origin}${url.pathname}`.replace(/index\.html$/, "");
-  return pages.find((name) => pageUrl(name) === requested);
-}
-
-/**
- * Returns the offline substitute for the page of one bug, lesson or question: bugs/NAME.html maps to the cached
- * bugs.html#NAME. Returns undefined for any other URL.
- */
-function subpageFallback(url: URL): string | undefined {
-  const path = `${url.origin}${url.pathname}`.slice(root.length);
-  const [, page, name] = path.match(/^(bugs|lessons|questions)\/([a-z0-9-]+)\.html$/) ?? [];
-  if (!url.href.startsWith(root) || !name) return undefined;
-  return page === "questions"
-    ? `${root}lab.html${url.search}#q=${name}`
-    : `${root}${page}.html${url.search}#${name}`;
-}
-
-/** Whether `url` is one of the assets that the offline cache can hold. */
-function isPrecached(url: URL): boolean {
-  return url.href.startsWith(root) && files.includes(url.href.slice(root.length));
-}
-
-/**
- * Fetches `request` from the network, so that a new version of the site appears at once. On an error or
- * timeout, it serves the cached copy of `pageFile`.
- */
-async function networkFirst(request: Request, pageFile: string): Promise<Response> {
-  const cached = await caches.open(cacheName).then((cache) => cache.match(pageUrl(pageFile)));
-  if (!cached) return fetch(request);
+  const timeout = new AbortController();
+  const timer = setTimeout(() => timeout.abort(), networkTimeoutMs);
   try {
-    return await fetch(request, { signal: AbortSignal.timeout(networkTimeoutMs) });
+    const response = await fetch(request, { signal: timeout.signal });
+    await response.clone().arrayBuffer(); // fetch resolves at the headers, but the body can stall too
+    return response.status < 500 ? response : substitute;
   } catch {
-    return cached;
+    return substitute;
+  } finally {
+    clearTimeout(timer);
   }
 }
 
-/** Serves `request` from the offline cache, or from the network on a miss. */
-async function cacheFirst(request: Request): Promise<Response> {
-  return (await caches.match(request, { cacheName })) ?? fetch(request);
+/**
+ * Redirects the page of one bug, lesson, or question to the cached page that can show any of them: bugs/NAME.html
+ * becomes bugs.html#NAME. Returns undefined for any other URL.
+ */
+function redirectToParent(url: string): Response | undefined {
+  const [, page, name] =
+    /^(bugs|lessons|questions)\/([\w-]+)\.html$/.exec(cacheKey(url).slice(root.length)) ?? [];
+  if (!name) return undefined;
+
+  const { search, hash } = new URL(url);
+  if (page === "questions") return Response.redirect(`${root}lab.html${search}${hash || `#q=${name}`}`);
+  const params = hash.replace(/^[^&]*/, "");
+  return Response.redirect(`${root}${page}.html${search}#${name}${params}`);
 }

@@ -1,9 +1,10 @@
 import { computed, signal } from "@preact/signals";
 import { createRef } from "preact";
+import { cacheFiles } from "../shared/service-worker";
 import { createSearch, type Result, type Search } from "./search";
 
 /** This script is in docs/assets. */
-const siteRoot = import.meta.url.replace(/docs\/assets\/[^/]*$/, "");
+export const siteRoot = import.meta.url.replace(/docs\/assets\/[^/]*$/, "");
 
 const dialog = createRef<HTMLDialogElement>();
 const search = signal<Search | "unused" | "loading" | "failed">("unused");
@@ -19,8 +20,10 @@ export async function openSearch(): Promise<void> {
 
   search.value = "loading";
   try {
-    const response = await fetch(`${siteRoot}docs/search.json`);
+    const url = `${siteRoot}docs/search.json`;
+    const response = await fetch(url);
     search.value = createSearch(await response.json());
+    cacheFiles([url]);
   } catch {
     search.value = "failed";
   }

@@ -1,6 +1,7 @@
 import { render } from "preact";
+import { cacheFiles, installServiceWorker } from "../shared/service-worker";
 import { applyTheme } from "../shared/theme";
-import { openSearch, SearchDialog } from "./search-dialog";
+import { openSearch, SearchDialog, siteRoot } from "./search-dialog";
 
 const all = (selector: string, within: ParentNode = document) => [
   ...within.querySelectorAll<HTMLElement>(selector),
@@ -17,6 +18,15 @@ export function startDocs(): void {
   addEventListener("scroll", markCurrentSection);
   markCurrentSection();
   revealCurrentPage();
+  addEventListener("load", keepGuideOffline);
+}
+
+function keepGuideOffline(): void {
+  const files = all("script[src], link[rel=stylesheet], img").map(
+    (element) => element.getAttribute("src") ?? element.getAttribute("href") ?? "",
+  );
+  installServiceWorker(siteRoot);
+  cacheFiles([location.href, ...files]);
 }
 
 function onClick(selector: string, handler: (button: HTMLElement) => void): void {

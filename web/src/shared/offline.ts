@@ -1,6 +1,6 @@
 import { effect } from "@preact/signals";
 import { downloads, isSingleFile, loadedModules } from "../engine/load";
-import { trustedScriptUrl } from "../engine/trusted-types";
+import { cacheFiles, installServiceWorker } from "./service-worker";
 import { pageUrl } from "./site";
 
 let isRegistered = false;
@@ -15,22 +15,13 @@ export function keepOffline(url: string): void {
  * worker downloads all other pages.
  */
 export function registerServiceWorker(): void {
-  if (isRegistered || !import.meta.env.PROD || isSingleFile() || !("serviceWorker" in navigator)) return;
+  if (isRegistered || !import.meta.env.PROD || isSingleFile()) return;
   isRegistered = true;
 
-  const { serviceWorker } = navigator;
   const stop = effect(() => {
     if (Object.keys(downloads.value).length > 0) return;
     queueMicrotask(() => stop());
-    serviceWorker
-      .register(trustedScriptUrl(`${pageUrl("front")}sw.js`), { updateViaCache: "none" })
-      .catch(() => {}); // without a service worker, the playground still works online
+    installServiceWorker(pageUrl("front"));
   });
-
-  loadedModules.subscribe(async (urls) => {
-    const { active, waiting, installing } = await serviceWorker.ready;
-    for (const worker of [active, waiting, installing]) {
-      for (const url of urls) worker?.postMessage(new URL(url, document.baseURI).href);
-    }
-  });
+  loadedModules.subscribe(cacheFiles);
 }

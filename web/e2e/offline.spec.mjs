@@ -1,0 +1,156 @@
+// What a returning visitor gets when the connection is gone, slow, or failing.
+import { cpSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { root } from "./browser.mjs";
+import { test as base, expect } from "./fixtures.mjs";
+import { serveStatic } from "./static.mjs";
+
+const dist = join(root, "web", "dist");
+
+const test = base.extend({
+  /** A copy of the site under a sub-path. Replace `send` to make its server misbehave. */
+  host: async ({ servers }, use, testInfo) => {
+    const host = { folder: testInfo.outputPath("site"), send: (response, body) => response.end(body) };
+    cpSync(dist, host.folder, { recursive: true });
+    const server = await serveStatic(host.folder, "/some/where/", (...args) => host.send(...args));
+    await use(Object.assign(host, servers.add(server)));
+    rmSync(host.folder, { recursive: true });
+  },
+});
+
+test.use({ serviceWorkers: "allow", manualClock: false, expectedErrors: /Failed to (load resource|fetch)/ });
+
+/** Waits until the service worker is active and has cached a file whose URL matches each pattern. */
+async function expectCached(page, ...patterns) {
+  const cachedUrls = async () => {
+    await navigator.serviceWorker.ready;
+    const all = await Promise.all(
+      (await caches.keys()).map(async (name) => (await caches.open(name)).keys()),
+    );
+    return all.flat().map(({ url }) => url);
+  };
+  const wanted = expect.arrayContaining(patterns.map((pattern) => expect.stringMatching(pattern)));
+  await expect.poll(() => page.evaluate(cachedUrls)).toEqual(wanted);
+}
+
+/** Turns the site in a folder into its next version, in which the hash of every asset begins with NEW. */
+function publishUpdate(folder) {
+  const rehash = (text) => text.replace(/-[\w-]{3}([\w-]{5}\.(js|css|wasm))\b/g, "-NEW$1");
+  for (const name of readdirSync(folder, { recursive: true })) {
+    const path = join(folder, name);
+    if (/\.(html|js)$/.test(name)) {
+      const text = rehash(readFileSync(path, "utf8"));
+      writeFileSync(path, name === "sw.js" ? text.replace(/"version":"\w+"/, '"version":"next"') : text);
+    }
+    renameSync(path, join(folder, rehash(name)));
+  }
+}
+
+/** Reloads until the page comes from the update. A busy machine can be so slow that the cached page appears instead. */
+async function openUpdated(page, url) {
+  await expect(async () => {
+    await page.goto(url);
+    expect(await page.locator("script[src]").getAttribute("src")).toContain("-NEW");
+  }).toPass();
+}
+
+const bugFigure = (page) => page.locator(".shown .f-scene .f-member").first();
+
+test("the lab works offline, and so do the pages of bugs, lessons, and questions", async ({
+  page,
+  p,
+  host,
+}) => {
+  await p.open(`${host.url}lab.html`);
+  await expectCached(page, /castaway-.{8}\.wasm/);
+  host.stop();
+
+  await page.goto(`${host.url}questions/split-brain.html`);
+  await expect(page.locator(".lab h1")).toHaveText("Can there be two leaders?");
+  await page.goto(`${host.url}bugs/vote-not-persisted.html`);
+  await expect(bugFigure(page)).toBeVisible();
+  await page.goto(`${host.url}lessons/02-lost-write.html#&homework=7`);
+  await expect(page.locator(".site-header")).toContainText("Homework: lesson 2");
+});
+
+test("only visited guides are cached, and they outlive an update", async ({ page, context, host }) => {
+  const requested = [];
+  host.send = (response, body) => {
+    requested.push(response.req.url);
+    response.end(body);
+  };
+  const guide = `${host.url}docs/learn/logs.html`;
+  await page.goto(guide);
+  await page.keyboard.press("/");
+  await expectCached(page, /learn\/logs\.html/, /search\.json/);
+  expect(requested.filter((url) => url.includes("docs/") && !/logs|assets|search/.test(url))).toEqual([]);
+
+  publishUpdate(host.folder);
+  await openUpdated(page, `${host.url}bugs/vote-not-persisted.html`);
+  await expectCached(page, /lab-NEW.*\.js/);
+  await page.close();
+  host.stop();
+
+  const tab = await context.newPage();
+  await tab.goto(`${guide}?from=mail#top`);
+  await expect(tab.locator(".docs")).toHaveCSS("display", "grid");
+  await tab.locator("article img").first().scrollIntoViewIfNeeded();
+  await expect(tab.locator("article img").first()).not.toHaveJSProperty("naturalWidth", 0);
+  await tab.keyboard.press("/");
+  await tab.getByRole("combobox").fill("lease");
+  await expect(tab.getByRole("option").first()).toBeVisible();
+});
+
+const failures = {
+  "never responds": () => {},
+  "stalls in the middle of a page": (response, body) => response.write(body.subarray(0, 1000)),
+  "returns 502": (response) => response.writeHead(502).end("Bad Gateway"),
+};
+for (const [failure, send] of Object.entries(failures)) {
+  test(`cached pages load when the server ${failure}`, async ({ page, host }) => {
+    await page.goto(`${host.url}docs/`);
+    await expectCached(page, /docs\/$/);
+    host.send = send;
+
+    await page.goto(`${host.url}docs/index.html`);
+    await expect(page.locator("article h1")).toBeVisible();
+    await page.goto(`${host.url}bugs/vote-not-persisted.html`);
+    await expect(bugFigure(page)).toBeVisible();
+  });
+}
+
+test("the Terminal works offline if it was first used just after an update", async ({
+  page,
+  context,
+  host,
+}) => {
+  const keys = (tab) => tab.getByRole("img", { name: /^Keys by revision/ });
+  await page.goto(`${host.url}docs/`);
+  await expectCached(page, /docs\/$/);
+
+  publishUpdate(host.folder);
+  await openUpdated(page, `${host.url}terminal.html`);
+  await expect(page.locator(".intro")).toContainText(/One .*node,/);
+  await page.getByRole("textbox", { name: "Command" }).fill("put a 1");
+  await page.keyboard.press("Enter");
+  await expect(keys(page)).toHaveAccessibleName(/a: 1/);
+  const used = ["node.wasm", "terminal.wasm", "node-worker.js", "terminal.js", "lab.js"];
+  await expectCached(page, ...used.map((name) => name.replace(".", "-NEW.*")));
+  host.stop();
+
+  // The previous version's worker serves this tab until it closes.
+  await page.getByRole("button", { name: "Restart", exact: true }).click();
+  await expect(page.getByText("The node has restarted")).toBeVisible();
+  await page.reload();
+  await expect(keys(page)).toHaveAccessibleName(/a: 1/);
+
+  const tab = await context.newPage();
+  await page.close();
+  await expect(async () => {
+    await tab.goto("about:blank");
+    await tab.goto(`${host.url}terminal.html`);
+    const names = await tab.evaluate(() => caches.keys());
+    expect(names.filter((name) => name.startsWith("castaway "))).toEqual([`castaway ${host.url} next`]);
+  }).toPass();
+  await expect(keys(tab)).toHaveAccessibleName(/a: 1/);
+});
