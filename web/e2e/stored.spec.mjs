@@ -215,3 +215,11 @@ test("0.1: every link opens", async ({ page }) => {
     });
   }
 });
+
+test("0.2: links to generated logs keep their tables", async ({ page }) => {
+  const file = join(root, "testdata", "stored", "0.2", "browser", "log-tables.json");
+  for (const [url, rows] of Object.entries(JSON.parse(readFileSync(file, "utf8")))) {
+    await visit(page, url);
+    await hasTable(rows)(page);
+  }
+});

@@ -1,5 +1,5 @@
 // Tests that open the stores of earlier releases and refuse those of later ones, in Node and in a browser.
-import { readdirSync, readFileSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync } from "node:fs";
 import path from "node:path";
 import { expect, test } from "vitest";
 import type { Store } from "../src/node/index.ts";
@@ -71,8 +71,9 @@ function expectUnknownVersion(error: string): void {
 }
 
 export function testStoredData(host: Host): void {
-  const folders = readdirSync(path.join(repository, "testdata/stored"), { withFileTypes: true });
-  for (const { name: release } of folders.filter((entry) => entry.isDirectory())) {
+  const samples = path.join(repository, "testdata/stored");
+  const hasStores = (release: string) => existsSync(path.join(samples, release, "stores"));
+  for (const release of readdirSync(samples).filter(hasStores)) {
     test.for(["directory", "export"])(`the %s of ${release} opens whole and accepts writes`, async (kind) => {
       const { directory, exported, contents } = readSample(release, "open");
       await host.write(kind === "directory" ? directory : {});
