@@ -86,6 +86,13 @@ var answers = map[string][]answer{
 		resignAnswer(`if create(leader) > 0`, func(string, clientv3.LeaseID) cmps { return cmps{is(create("leader"), ">", 0)} }),
 		resignAnswer(`if value(leader) = A`, func(string, clientv3.LeaseID) cmps { return cmps{is(value("leader"), "=", "A")} }),
 	},
+	"leader-timeout": {
+		concedeAnswer(`if value(leader) != ME`, func(me string, _ clientv3.LeaseID) cmps { return cmps{is(value("leader"), "!=", me)} }),
+		concedeAnswer(`if lease(leader) != LEASE`, func(_ string, id clientv3.LeaseID) cmps { return cmps{is(lease("leader"), "!=", id)} }),
+		concedeAnswer(`if value(leader) = ME`, func(me string, _ clientv3.LeaseID) cmps { return cmps{is(value("leader"), "=", me)} }),
+		concedeAnswer(`if create(leader) > 0`, func(string, clientv3.LeaseID) cmps { return cmps{is(create("leader"), ">", 0)} }),
+		concedeAnswer(`if value(leader) != A`, func(string, clientv3.LeaseID) cmps { return cmps{is(value("leader"), "!=", "A")} }),
+	},
 	"fenced-write": {
 		depositAnswer(`if create(lock) = token`, func(h holder) cmps { return cmps{is(create("lock"), "=", h.token)} }),
 		depositAnswer(`if mod(lock) = token`, func(h holder) cmps { return cmps{is(mod("lock"), "=", h.token)} }),
@@ -147,6 +154,14 @@ func resignAnswer(text string, compares func(me string, id clientv3.LeaseID) cmp
 	return answer{campaignText + "txn resign;" + text + "; then del leader", func(t *testing.T) {
 		exploreLeader(t, campaign, func(txn clientv3.Txn, me string, id clientv3.LeaseID) clientv3.Txn {
 			return txn.If(compares(me, id)...).Then(clientv3.OpDelete("leader"))
+		})
+	}}
+}
+
+func concedeAnswer(text string, compares func(me string, id clientv3.LeaseID) cmps) answer {
+	return answer{"txn concede;" + text, func(t *testing.T) {
+		exploreLeaderTimeout(t, func(txn clientv3.Txn, me string, id clientv3.LeaseID) clientv3.Txn {
+			return txn.If(compares(me, id)...)
 		})
 	}}
 }
@@ -221,8 +236,8 @@ func TestSameVerdicts(t *testing.T) {
 	}
 }
 
-// Without reduction, both count the same schedules. In the other two exercises, the browser lets a lease expire only
-// while its client holds the key, which Explore can't know.
+// Without reduction, both count the same schedules. In the other exercises, the browser limits faults in ways that
+// Explore can't know, such as letting a lease expire only while its client holds the key.
 func TestSameCounts(t *testing.T) {
 	names := []string{"aba", "counter", "pay-once", "transfer"} // the last three have thousands of schedules each
 	for _, name := range names[:depth.Count(1, len(names))] {

@@ -1,4 +1,4 @@
-// Package exercises has the six transaction exercises of the playground as Go tests, on etcd's own client.
+// Package exercises has the transaction exercises of the playground as Go tests, on etcd's own client.
 //
 // Each file begins with a test that has a first attempt. Remove skipUnsolved, run it, read the counterexample, and
 // correct the transaction:

@@ -21,7 +21,7 @@
 //	invents TEXT                 completes "You just invented"
 //	keep NAME: TEXT              the rule that joins the strip
 //	passed TEXT                  a paragraph for a correct answer
-//	practice NAME                a built-in exercise that follows the level
+//	practice NAME                a built-in exercise that follows this task
 //	objective TEXT, minutes N    for the list of lessons
 //	lecturer LABEL: TEXT         a note for the lecturer
 //	reference URL                where to read more

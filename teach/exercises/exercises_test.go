@@ -180,6 +180,19 @@ var answers = map[string][][2]string{
 		{`if create(leader) = 0; then put leader $ME --lease=$LEASE; else get leader --rev=2` + resign, "to whom"},
 		{`then put leader $ME --lease=$LEASE` + resign, "the key was taken"},
 	},
+	"leader-timeout": {
+		{`if value("leader") != "$ME"`, ""},
+		{`if lease(leader) != $LEASE; then get leader`, ""},
+		{`if create(leader) > 0; if value(leader) != ME; else put leader $ME --lease=$LEASE`, ""},
+		{``, "conceded to itself"},
+		{`if create(leader) > 0`, "conceded to itself"},
+		{`if value(leader) = ME`, "leads, although"},
+		{`if value(leader) != A`, "leads, although"},
+		{`if create(leader) = 0`, "leads, although"},
+		{`if value(leader) != ME; if lease(leader) != 0`, "C already leads"},
+		{`if value(leader) != ME; then del leader`, "changed the winner’s key"},
+		{`if value(leader) != ME; else put leader $ME`, "changed the winner’s key"},
+	},
 	"transfer": {
 		{`if mod("$from") = "$ra"; if mod("$to") = "$rb"` + puts, ""},
 		{`if value($to) = b; and value($from) = a; then put $to amount+b; then put $from $((a - amount))`, ""},
@@ -265,7 +278,7 @@ func TestAnswers(t *testing.T) {
 	}
 }
 
-var exerciseNames = []string{"aba", "counter", "fenced-write", "leader", "pay-once", "transfer"}
+var exerciseNames = []string{"aba", "counter", "fenced-write", "leader", "leader-timeout", "pay-once", "transfer"}
 
 func TestDoingNothingFailsEveryExercise(t *testing.T) {
 	for _, name := range exerciseNames {

@@ -43,12 +43,18 @@ export const formatPosition = (track: Track, entry: Entry) =>
 /** Returns the name of an exercise's page. */
 export const exerciseName = (name = "") => `exercise-${name}`;
 
-const levelOf = (name: string) => casTrack.entries.find((level) => exerciseName(level.practice) === name);
+/** Returns the lesson with a name or, for an exercise, the lesson that leads to it, perhaps through another exercise. */
+export function levelOf(name: string): Entry | undefined {
+  const previous = tasks.find((task) => exerciseName(task.practice) === name);
+  return previous ? levelOf(previous.name) : casTrack.entries.find((level) => level.name === name);
+}
 
-/** The exercises, in the order of the levels that lead to them. */
+const levelNumberOf = (name: string) => (levelOf(name) ?? checkerLesson).number;
+
+/** The exercises, in the order of the levels that lead to them. A follow-up's name extends that of its exercise. */
 export const exercises = tasks
   .filter((task) => !task.rule)
-  .sort((a, b) => (levelOf(a.name) ?? checkerLesson).number - (levelOf(b.name) ?? checkerLesson).number);
+  .sort((a, b) => levelNumberOf(a.name) - levelNumberOf(b.name) || a.name.length - b.name.length);
 
 /** Returns the URL of the page that opens a lecturer's task file. */
 export const ownTaskUrl = () => lessonsUrl("exercise");

@@ -1,7 +1,7 @@
 // The buttons below a level's text, and what a slide remote does.
 import { pageUrl } from "../../shared/site";
 import { presenter } from "../../shared/theme";
-import { casTrack, exerciseName } from "../course";
+import { casTrack, levelOf } from "../course";
 import { type Action, hintAction, primaryAction, undoAction } from "../frame";
 import type { Level } from "./level";
 import { mustType, withoutTyping, withTyping } from "./place";
@@ -56,10 +56,8 @@ function repairActions(level: Level, back: Action): Action[] {
 
 /** An exercise leads on to the level after the one that it practises. */
 function nextLessonAction({ name }: Level): Action {
-  const i = casTrack.entries.findIndex(
-    (entry) => name === entry.name || name === exerciseName(entry.practice),
-  );
-  const next = i < 0 ? undefined : casTrack.entries[i + 1];
+  const level = levelOf(name);
+  const next = level && casTrack.entries[casTrack.entries.indexOf(level) + 1];
   const open = () => location.assign(pageUrl("lessons", next?.name));
   return primaryAction(next ? `Next: ${next.title}` : "All lessons", open);
 }
