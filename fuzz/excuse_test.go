@@ -23,8 +23,9 @@ at 200ms disk S2 corrupt-value k
 		{recovery + "at 301ms settle 4s\nrule follower-commit 0\n", "Liveness", false},
 		{corruption + "at 1s client you@S2 get k\n", Linearizability, true},
 		{corruption + "at 1s settle 2s\n", "Liveness", true},
-		{corruption + "at 1s settle 2s\ncorrupt-check-time 1ms\n", "Liveness", false}, // no comparison finishes
-		{corruption + "at 1s settle 2s\ncorrupt-check-time 10s\n", "", false},         // Liveness is not checked so soon
+		{corruption + "at 1s settle 2s\ncorrupt-check-time 1ms\n", "", false},
+		{corruption + "at 1s settle 2s\ncorrupt-check-time 1s\nrule follower-commit min(leaderCommit, 2)\n", "Liveness", false},
+		{corruption + "at 1s settle 2s\ncorrupt-check-time 10s\n", "", false}, // Liveness is not checked so soon
 		{corruption + "at 1s settle 2s\ncorrupt-check-time 1s\n", "", false},
 		{"at 0s timeout S1\nat 100ms crash S2\nat 1s when member-started crash S2\nat 2s settle 2s\n", "", false},
 	} {

@@ -76,6 +76,15 @@ func TestCorruptValueIsFound(t *testing.T) {
 	}
 }
 
+// The leader's hash takes four messages of at least 1 ms each, so it arrives after the next comparison is due.
+func TestCorruptValueIsFoundByFrequentChecks(t *testing.T) {
+	c := corruptConfig(2)
+	c.CorruptCheckTime = 3 * unit.Millisecond
+	if _, raised := runCorrupt(t, c, 2*unit.Second); !slices.Equal(slices.Compact(raised), []raft.ID{2}) {
+		t.Errorf("the alarm is raised by %v, want only S2", raised)
+	}
+}
+
 // Responses and snapshots of the corrupt member differ, which does not violate Raft. The same difference without the
 // fault does.
 func TestCorruptValueIsNoViolation(t *testing.T) {

@@ -1,14 +1,15 @@
 package raftsim
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim/internal/network"
 	"github.com/castaway-kv/castaway/raftsim/internal/safety"
 	"github.com/castaway-kv/castaway/raftsim/unit"
+	"github.com/castaway-kv/castaway/replica"
 )
 
 // livenessExemption describes a condition of Liveness that does not hold now, or returns "" if all do.
@@ -65,8 +66,10 @@ func (w *World) deadlineExemption() string {
 		// The leader may accept only one of the probes that the members forward together, each time they are repeated.
 		needed = max(needed, 2*unit.Time(len(majority))*timing.Election.Max)
 	}
-	if w.safety.StoresMayDiffer() { // the members notice that only when they next compare their hashes
-		needed = max(needed, 2*w.config.CorruptCheckTime)
+	if interval := w.config.CorruptCheckTime; interval > 0 && w.safety.StoresMayDiffer() {
+		// The members notice the difference only when they next compare their hashes.
+		timeout := replica.HashTimeout(time.Duration(interval), time.Duration(timing.Election.Min))
+		needed = max(needed, 2*unit.Time(timeout))
 	}
 
 	hadLeader := t.hasQuorum && !s.isInSecondHalf(t.start) && w.host(t.leader).transferTo == 0
@@ -244,8 +247,7 @@ const maxHarmlessRate = 1000
 //   - With CheckQuorum, a leader waits for the reply to its next heartbeat: interval + 2*delay + transmission, less
 //     the shortest time that the previous exchange can have taken.
 //
-// The link must also transmit each heartbeat within one interval, or heartbeats would queue up. The same goes
-// for the requests with which a member compares its store with the leader's.
+// The link must also transmit each heartbeat within one interval, or heartbeats would queue up.
 //
 // For example, with heartbeats every 50 ms, a timeout of 150 ms and unlimited bandwidth, the first allows a delay of
 // 100 ms, and the second only one of 75 ms.
@@ -269,7 +271,7 @@ func (w *World) isTimely(from, to raft.ID) bool {
 	roundTrip := 2*delay + transmission
 	replyGap := timing.Heartbeat + roundTrip - 2*link.Latency.Min
 	keepsQuorum := !w.config.Options.CheckQuorum || replyGap <= timeout
-	linkKeepsUp := transmission <= min(timing.Heartbeat, cmp.Or(w.config.CorruptCheckTime, timing.Heartbeat))
+	linkKeepsUp := transmission <= timing.Heartbeat
 	return linkKeepsUp && max(heartbeatGap, roundTrip) <= timeout && keepsQuorum
 }
 

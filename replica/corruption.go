@@ -18,6 +18,8 @@ type corruptionCheck struct {
 	nextAt time.Duration
 	// sequence is the RequestID.Sequence of the pending request for the leader's hash, or 0 if there is none.
 	sequence uint64
+	// deadline is when the pending request is abandoned.
+	deadline time.Duration
 	// hash is the local store's hash at the revision for which the leader's hash was requested.
 	hash string
 	// mismatch is set if the leader's store hash differed from this member's, until the Corrupt alarm is proposed.
@@ -39,17 +41,38 @@ func (r *Replica) checkCorruption(now time.Duration) {
 	}
 
 	if c.nextAt <= now {
-		*c = corruptionCheck{nextAt: now + r.config.CorruptCheckTime}
-		if leader := r.node.Leader(); leader != 0 && leader != r.id && !r.hasRaisedCorrupt() {
-			revision := r.Store().Revision()
-			id := r.nextID()
-			c.sequence = id.Sequence
-			c.hash = r.hashAt(revision)
-			r.stepRaft(now, raft.Read{Request: id, Query: hashQuery(revision), Deadline: c.nextAt})
+		c.nextAt = now + r.config.CorruptCheckTime
+		if isWaiting := c.sequence != 0 && now < c.deadline; !isWaiting {
+			r.requestHash(now)
 		}
 	}
 
 	r.out.Wake = min(r.out.Wake, c.nextAt)
+}
+
+// requestHash abandons any pending comparison and starts a new one, if this member is a follower.
+func (r *Replica) requestHash(now time.Duration) {
+	c := &r.corruptionCheck
+	c.sequence = 0
+	if leader := r.node.Leader(); leader == 0 || leader == r.id || r.hasRaisedCorrupt() {
+		return
+	}
+
+	revision := r.Store().Revision()
+	id := r.nextID()
+	c.sequence = id.Sequence
+	c.deadline = now + HashTimeout(r.config.CorruptCheckTime, r.config.Raft.MinElectionTimeout)
+	c.hash = r.hashAt(revision)
+	r.stepRaft(now, raft.Read{Request: id, Query: hashQuery(revision), Deadline: c.deadline})
+}
+
+// HashTimeout returns how long a follower waits for the leader's hash, given Config.CorruptCheckTime. If a short
+// interval were the limit, every reply would come too late and no corruption would ever be found.
+//
+// A reply takes up to three round trips: one to the leader, one for the round of heartbeats that is already under way,
+// and one for the round that confirms the read. In a cluster that can keep a leader, each fits in an election timeout.
+func HashTimeout(interval, minElectionTimeout time.Duration) time.Duration {
+	return max(interval, 3*minElectionTimeout)
 }
 
 // compareHash records whether leaderHash, the hash of the leader's store, differs from the local hash at the same

@@ -33,7 +33,7 @@ func TestLivenessHoldsOnlyIfChecked(t *testing.T) {
 		{holds + "run 3s", fails + "there was no settle"},
 		{holds + "at 1s settle 5s; run 1.1s", fails + "the run ended before"},
 		{holds + "at 1s settle 5s; at 1s crash S1 S2; run 7s", fails + "the cluster has lost its quorum"},
-		{holds + "network bandwidth 7000B; corrupt-check-time 7ms; at 1s settle 5s; run 7s", fails + "the cluster has not settled, and Raft does not guarantee"},
+		{holds + "network bandwidth 7000B; corrupt-check-time 7ms; at 1s settle 5s; run 7s", "PASS"},
 		{holds + "at 1s settle 5s; rule quorum false; run 7s", "FAIL  Liveness is violated: all faults have ended, but"},
 		{"expect violated Liveness; run 1s", fails + "there was no settle"},
 	})

@@ -26,6 +26,8 @@ type background struct {
 	nextHash time.Duration
 	hashRead raft.RequestID
 	hash     string
+	// hashDeadline is when the member stops waiting for hashRead, or 0 once it has the result.
+	hashDeadline time.Duration
 	// hashQueries, mismatches and alarms count what happened in this step.
 	hashQueries, mismatches, alarms int
 	// hashResponses lists the hashes that the member has sent as leader in this step.
@@ -154,10 +156,13 @@ func (m *monitor) checkCorruptionCheck(r *replica.Replica, e *replica.Effects) {
 	if interval > 0 && m.now >= g.nextHash {
 		g.nextHash = m.now + interval
 		raised := slices.Contains(r.Machine().Alarms(), kv.MemberAlarm{Member: uint64(a.ID), Alarm: kv.Corrupt})
-		if a.Leader != 0 && a.Leader != a.ID && !raised {
+		switch {
+		case m.now < g.hashDeadline: // the previous request is still pending
+		case a.Leader != 0 && a.Leader != a.ID && !raised:
 			queries = 1
 			g.hash = hashAt(r, r.Store().Revision())
-		} else {
+			g.hashDeadline = m.now + replica.HashTimeout(interval, m.config.Raft.MinElectionTimeout)
+		default:
 			g.hashRead = raft.RequestID{}
 		}
 	}
@@ -219,7 +224,11 @@ func (m *monitor) recordBackground() {
 
 	for _, x := range m.out.Reads {
 		// An empty result means that the leader could not read that revision.
-		if x.Request == g.hashRead && x.Result != "" && x.Result != g.hash {
+		if x.Request != g.hashRead {
+			continue
+		}
+		g.hashDeadline = 0
+		if x.Result != "" && x.Result != g.hash {
 			g.mismatches++
 		}
 	}
