@@ -4,6 +4,7 @@ import (
 	"iter"
 	"math"
 	"math/bits"
+	"slices"
 
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raftsim"
@@ -26,8 +27,13 @@ type Checker struct {
 	coverage       coverage
 	// passedUntil is the logical time up to which the full (non-incremental) checker has found the history correct.
 	passedUntil int64
-	// violation is the earliest violation found in the client history, or nil if there is none.
-	violation *violation
+	// violation is the earliest violation without an excuse in the client history, or nil if there is none. It ends
+	// the checking. excused is the earliest one with an excuse, after which checking continues.
+	violation, excused *violation
+	// excusedUntil is the logical time up to which the full checker has found only excused violations.
+	excusedUntil int64
+	// failedInvariants holds the invariants whose violations have been recorded.
+	failedInvariants []linearize.PropertyName
 	// undecided caches inconclusive verdicts, keyed by the logical time up to which the history was checked.
 	undecided map[int64]check.Verdict
 	// pending is the non-incremental history check in progress, or nil if there is none.
@@ -78,10 +84,9 @@ func (c *Checker) Verdict(w *raftsim.World) protocol.Verdict {
 		applied:         w.Record().NumApplied(),
 		safetyViolation: w.Violation(),
 		skips:           len(c.skips(w)),
+		clientViolation: c.worstViolationBy(w.Now()),
 	}
-	if c.violation != nil && c.violation.time <= w.Now() {
-		key.clientViolation = c.violation
-	} else if logicalTime > 0 {
+	if key.clientViolation == nil && logicalTime > 0 {
 		key.logicalTime = logicalTime // later operations have not been checked yet
 	}
 
@@ -94,6 +99,16 @@ func (c *Checker) Verdict(w *raftsim.World) protocol.Verdict {
 		c.lastKey = key
 	}
 	return c.last
+}
+
+// worstViolationBy returns the violation to show at a simulated time, or nil if clients couldn't have seen one yet.
+func (c *Checker) worstViolationBy(now unit.Time) *violation {
+	for _, x := range []*violation{c.violation, c.excused} {
+		if x != nil && x.time <= now {
+			return x
+		}
+	}
+	return nil
 }
 
 // maxShortHistory is a logical time that a visitor rarely reaches by hand.
@@ -156,14 +171,7 @@ func lastLogicalTime(w *raftsim.World, n int, endTime unit.Time) int64 {
 
 // fullCheck returns the full (non-incremental) checker's verdict on w's history up to logicalTime. It caches results.
 func (c *Checker) fullCheck(w *raftsim.World, logicalTime int64) check.Verdict {
-	// This includes logicalTime 0, which means that no full check is needed.
-	if logicalTime <= c.passedUntil {
-		return check.PassedHistory(w)
-	}
-	if c.violation != nil && c.violation.logicalTime <= logicalTime {
-		return c.violation.verdict
-	}
-	if v, ok := c.undecided[logicalTime]; ok {
+	if v, ok := c.cachedVerdict(w, logicalTime); ok {
 		return v
 	}
 
@@ -181,24 +189,47 @@ func (c *Checker) fullCheck(w *raftsim.World, logicalTime int64) check.Verdict {
 	default:
 		c.undecided[logicalTime] = v
 	}
+	if isExcused(&v) {
+		c.excusedUntil = max(c.excusedUntil, logicalTime)
+	}
 	return v
 }
 
-// recordViolation stores the failed verdict v on the history up to logicalTime, unless an earlier violation is known.
+// cachedVerdict returns the result of fullCheck, if earlier checks have determined it.
+func (c *Checker) cachedVerdict(w *raftsim.World, logicalTime int64) (v check.Verdict, ok bool) {
+	switch {
+	case logicalTime <= c.passedUntil: // this includes 0, which means that no full check is needed
+		return check.PassedHistory(w), true
+	case c.violation != nil && c.violation.logicalTime <= logicalTime:
+		return c.violation.verdict, true
+	case c.excused != nil && c.excused.logicalTime <= logicalTime && logicalTime <= c.excusedUntil:
+		return c.excused.verdict, true
+	}
+	v, ok = c.undecided[logicalTime]
+	return v, ok
+}
+
+// recordViolation stores the failed verdict v on the history up to logicalTime, unless an earlier violation of the same
+// kind is known.
 func (c *Checker) recordViolation(w *raftsim.World, logicalTime int64, v *check.Verdict) {
-	if found := newViolation(w, logicalTime, v); c.violation == nil || found.time < c.violation.time {
-		c.violation = found
+	earliest := &c.violation
+	if isExcused(v) {
+		earliest = &c.excused
+	}
+	if found := newViolation(w, logicalTime, v); *earliest == nil || found.time < (*earliest).time {
+		*earliest = found
 	}
 }
 
-// checkInvariants records the first violation of a workload's invariant, such as the bank's constant total. It does
-// nothing if a violation is already known.
+// checkInvariants records new violations of the workloads' invariants, such as the bank's constant total. It does
+// nothing if a violation without an excuse is already known.
 func (c *Checker) checkInvariants(w *raftsim.World) {
 	if c.violation != nil {
 		return
 	}
 	for _, x := range c.incremental.Invariants() {
-		if x.Result == linearize.Violated {
+		if x.Result == linearize.Violated && !slices.Contains(c.failedInvariants, x.Name) {
+			c.failedInvariants = append(c.failedInvariants, x.Name)
 			v := check.PassedHistory(w)
 			v.Add(w, x.Property, x.ViolatedAt)
 			c.recordViolation(w, x.ViolatedAt, &v)
@@ -210,7 +241,8 @@ func (c *Checker) checkInvariants(w *raftsim.World) {
 // such loss. This makes the first reported violation independent of how the user moved through the run.
 func (c *Checker) checkAfterDataLoss(w *raftsim.World) {
 	// lost is the logical time of the first loss, or 0 if there is none.
-	if lost, _ := w.Record().FirstLoss(); lost > 0 && lost < w.Record().LogicalTime() && c.violation == nil {
+	lost, _ := w.Record().FirstLoss()
+	if lost > 0 && lost < w.Record().LogicalTime() && c.violation == nil && c.excused == nil {
 		c.fullCheck(w, lost+1)
 	}
 }
@@ -222,12 +254,12 @@ func (c *Checker) Prefetch(w *raftsim.World) {
 	logicalTime := roundToGrid(now)
 	step := gridStep(now)
 	suspectedAt, _ := c.incremental.SuspectedViolation()
-	needsFullCheck := suspectedAt != 0 && logicalTime >= suspectedAt && logicalTime > c.passedUntil
+	needsFullCheck := suspectedAt != 0 && logicalTime >= suspectedAt
 	// With a step of 1, the history is short enough to check on demand.
 	if !needsFullCheck || step == 1 || c.violation != nil || w.Violation() != nil {
 		return
 	}
-	if _, ok := c.undecided[logicalTime]; ok {
+	if _, ok := c.cachedVerdict(w, logicalTime); ok {
 		return
 	}
 
@@ -264,9 +296,8 @@ func (c *Checker) isCheap(w *raftsim.World) bool {
 		return false
 	}
 	c.incremental.Advance(w, w.Record().LogicalTime())
-	logicalTime := c.fullCheckHorizon(w)
-	_, ok := c.undecided[logicalTime]
-	return ok || logicalTime <= c.passedUntil || (c.violation != nil && c.violation.logicalTime <= logicalTime)
+	_, ok := c.cachedVerdict(w, c.fullCheckHorizon(w))
+	return ok
 }
 
 // Prepare does a bounded part of checking w's client history, so that the UI stays responsive. It returns true once

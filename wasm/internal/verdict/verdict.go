@@ -23,12 +23,12 @@ var safetyProperties = []string{
 	"CommittedLogAppendOnly", "CommittedIsDurable", "ToleranceIsKept", "SyncedIsKept", "MonotonicTerm",
 }
 
-// buildVerdict converts v, the verdict on w's history up to logicalTime, for the UI. If v has no violation, it reports
-// knownViolation (if not nil), which a check of a longer history may have found.
+// buildVerdict converts v, the verdict on w's history up to logicalTime, for the UI. It reports knownViolation (if not
+// nil) instead if that is worse, since it may come from an invariant or from a check of a longer history.
 func (c *Checker) buildVerdict(
 	w *raftsim.World, logicalTime int64, v *check.Verdict, knownViolation *violation,
 ) protocol.Verdict {
-	if knownViolation != nil && !clientChecksFailed(v) {
+	if knownViolation != nil && (!clientChecksFailed(v) || (isExcused(v) && !isExcused(&knownViolation.verdict))) {
 		v = &knownViolation.verdict
 	}
 
@@ -51,7 +51,7 @@ func (c *Checker) buildVerdict(
 
 	// Some guarantees compare the responses with the committed log. After a violation of safety, there is no such log.
 	if v.Store.Result == linearize.Violation || (clientChecksFailed(v) && w.Violation() == nil) {
-		out.Harm = explainViolation(w, v)
+		out.Harm = explainViolation(w, decisivePart(v))
 	}
 	out.Cause = out.Harm
 	if w.Violation() != nil {
@@ -61,7 +61,7 @@ func (c *Checker) buildVerdict(
 	switch deciding := checks.Deciding(); {
 	case deciding.Result == linearize.Violated:
 		out.Result = protocol.ResultViolation
-		out.Reason = display.Clip(facts.Reason())
+		out.Reason = display.Clip(decisivePart(&facts.Verdict).Reason())
 		if deciding.Excuse != nil {
 			out.ExcusedBy = display.Clip(deciding.Excuse.Fault)
 		}

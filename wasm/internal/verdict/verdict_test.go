@@ -183,3 +183,57 @@ func TestExcusesAndSkips(t *testing.T) {
 		}
 	}
 }
+
+// A wrong clock excuses a stale read at 2.7 s, but not the gap in a watch at 6 s.
+func TestExcusedViolationHidesNoLaterOne(t *testing.T) {
+	const text = `castaway 1
+bug watch-gap-on-compact
+rules etcd lease-read
+beyond-model
+step-budget 1
+client A B manual
+client W watch w --rev=1 window 1 think 150ms endpoint S2
+at 0s timeout S1
+at 1s client A@S1 put x old
+at 2s clock S1 rate -900000ppm
+at 2s isolate S1
+at 2.6s client A@S2 put x new
+at 2.7s client B@S1 get x
+at 3s clock S1 rate +0ppm
+at 3s heal
+at 6s client A@S2 put w 1
+at 6.03s client A@S2 put w 2
+at 6.06s client A@S2 put w 3
+at 6.09s client A@S2 put w 4
+at 6.12s client A@S2 compaction 7
+run 8s
+`
+	for name, load := range map[string]string{"short": "", "long": "client C D register r writes 0% think 1ms endpoint S3\n"} {
+		sc, err := scenario.Parse(text + load)
+		if err != nil {
+			t.Fatal(err)
+		}
+		w, err := raftsim.New(sc.Config())
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		c := NewChecker(sc.Length())
+		expect := func(w *raftsim.World, property string, isExcused bool) {
+			v := c.Verdict(w)
+			if v.Cause == nil || v.Cause.Property != property || (v.ExcusedBy != "") != isExcused {
+				t.Errorf("%s run at %v: got %+v with the excuse %q", name, w.Now(), v.Cause, v.ExcusedBy)
+			}
+		}
+		w.RunUntil(5 * unit.Second)
+		expect(w, check.Linearizability, true)
+		earlier := w.Clone()
+		if isLong := gridStep(w.Record().LogicalTime()) > 1; isLong != (name == "long") {
+			t.Errorf("the %s run has %d events", name, w.Record().LogicalTime())
+		}
+
+		w.RunUntil(8 * unit.Second)
+		expect(w, string(guarantee.WatchIsComplete), false)
+		expect(earlier, check.Linearizability, true)
+	}
+}

@@ -1,6 +1,7 @@
 package verdict
 
 import (
+	"slices"
 	"sort"
 
 	"github.com/castaway-kv/castaway/linearize"
@@ -22,7 +23,7 @@ type violation struct {
 // the conflicting operations completed.
 func newViolation(w *raftsim.World, logicalTime int64, v *check.Verdict) *violation {
 	found := &violation{logicalTime: logicalTime, verdict: *v, time: -1}
-	for _, i := range conflictingOps(v) {
+	for _, i := range conflictingOps(decisivePart(v)) {
 		if i < w.Record().NumOps() {
 			op := w.Record().Op(i)
 			found.time = max(found.time, op.Called, op.Returned)
@@ -69,4 +70,30 @@ func clientChecksPassed(v *check.Verdict) bool {
 func clientChecksFailed(v *check.Verdict) bool {
 	return v.Store.Result == linearize.Violation || v.Commands.Result == linearize.Violation ||
 		linearize.FirstViolated(v.Guarantees) != nil
+}
+
+// withoutExcused returns a copy of v in which the properties with an excuse count as having held.
+func withoutExcused(v *check.Verdict) *check.Verdict {
+	rest := *v
+	if v.Excuses[check.Linearizability] != nil {
+		rest.Store = linearize.Verdict{Result: linearize.Linearizable}
+		rest.Commands = rest.Store
+	}
+	rest.Guarantees = slices.DeleteFunc(slices.Clone(v.Guarantees), func(p linearize.Property) bool {
+		return v.Excuses[string(p.Name)] != nil
+	})
+	return &rest
+}
+
+// isExcused reports whether v contains violations that clients can see, and all of them have an excuse.
+func isExcused(v *check.Verdict) bool {
+	return clientChecksFailed(v) && !clientChecksFailed(withoutExcused(v))
+}
+
+// decisivePart returns the part of v to explain. Excused violations matter only if there are no others.
+func decisivePart(v *check.Verdict) *check.Verdict {
+	if isExcused(v) {
+		return v
+	}
+	return withoutExcused(v)
 }
