@@ -147,8 +147,7 @@ func (s *student) read() (documents []document, err error) {
 	return documents, nil
 }
 
-// mergedPlaces lists what went into the student's grade. For a single folder it lists the files with answers, which
-// reveals a folder that really holds a whole class.
+// mergedPlaces lists what went into the student's grade. For a single folder, it lists the files with answers.
 func (s *student) mergedPlaces(documents []document) (places []string) {
 	if len(s.parts) > 1 {
 		for _, p := range s.parts {
@@ -158,7 +157,7 @@ func (s *student) mergedPlaces(documents []document) (places []string) {
 	}
 
 	for _, d := range documents {
-		if containsAnswer(d.source) {
+		if d.mightBeGraded() {
 			places = append(places, d.name)
 		}
 	}

@@ -71,11 +71,6 @@ var detailHeadings = map[personDetail]*regexp.Regexp{
 	"last name":  regexp.MustCompile(`^(student)?((last|family|sur|nach|familien)(names?)?|nom|apellidos?)$`),
 }
 
-// teacherHeading matches the columns in which a quiz's export or the teacher gives the solution.
-var teacherHeading = regexp.MustCompile(`^((correct|right|model|expected|sample|example|reference|official)` +
-	`(answer|response|solution|link|rule)s?|expected|(answer|solution)key|musterlösung|richtigeantwort` +
-	`|(teacher|instructor|grader)('?s)?(answer|solution|feedback|comment|note)s?)$`)
-
 // columnsMatching returns the columns of a row of headings whose headingKey matches pattern.
 func (r row) columnsMatching(pattern *regexp.Regexp) (columns []int) {
 	for _, c := range r.cells {

@@ -18,7 +18,14 @@ func Commands() []*cobra.Command { return []*cobra.Command{newGradeCommand(), ne
 // options holds the flags of castaway grade.
 type options struct {
 	seedFromID, links bool
-	base, idColumn    string
+	base              string
+	columns           columnFlags
+}
+
+// columnFlags holds the headings or numbers of the columns that the teacher has chosen in a table.
+type columnFlags struct {
+	id      string
+	answers []string
 }
 
 func newGradeCommand() *cobra.Command {
@@ -83,8 +90,10 @@ for invalid input.`,
 	}
 	cmd.Flags().BoolVar(&o.seedFromID, "seed-from-id", false,
 		"derive each student's seed from their ID; a copied solution may still work with another seed")
-	cmd.Flags().StringVar(&o.idColumn, "id-column", "",
+	cmd.Flags().StringVar(&o.columns.id, "id-column", "",
 		"`heading` of the table's ID column, or its number if the table has no headings")
+	cmd.Flags().StringArrayVar(&o.columns.answers, "answer-column", nil,
+		"grade only the column with this `heading` or number; repeat the flag for several columns")
 	cmd.Flags().BoolVar(&o.links, "links", false, "instead of grading, print the lesson's link for each given ID")
 	cmd.Flags().StringVar(&o.base, "base", "", "`URL` of the playground for --links, such as https://example.org/")
 	return cmd
@@ -101,7 +110,7 @@ func (o options) run(task assignment, args []string) (*report, error) {
 		return taskLinks(seeded, args, o)
 	}
 
-	c, err := collectClass(args, o.idColumn)
+	c, err := collectClass(args, o.columns)
 	if err != nil {
 		return nil, err
 	}

@@ -2,8 +2,9 @@
 //
 // Grading has four steps:
 //
-//  1. The arguments become students, either one for each file or folder (files.go) or one for each ID in a table
-//     (sheet.go splits it, layout.go finds the ID column, and table.go checks each row).
+//  1. The arguments become students, either one for each file or folder (files.go, sections.go) or one for each ID
+//     in a table (sheet.go splits it, layout.go finds the ID column, answers.go finds the students' columns, and
+//     table.go checks each row).
 //  2. A student's files, cells, and mail attachments become documents (document.go), in which links.go finds the links.
 //  3. The assignment grades each attempt in those documents, and the best one counts (result.go).
 //  4. If students have their own seeds, seeds.go checks that the attempt is that student's.

@@ -45,6 +45,31 @@ func unreadable(name string, err error) document {
 	return document{name: name, err: cli.FileError(name, err)}
 }
 
+// anyQuestion is what a run, a table of logs, or the solution to an exercise answers.
+const anyQuestion = ""
+
+// questions returns what d has something to grade for: the names of rules, or else anyQuestion.
+func (d document) questions() (names []string) {
+	for _, m := range statementPattern.FindAllStringSubmatch(d.text, -1) {
+		names = append(names, strings.ToLower(m[1]))
+	}
+	for _, l := range findLinks(d.source) {
+		for name := range strings.SplitSeq(anyRuleName, "|") {
+			if l[0].has(name) {
+				names = append(names, name)
+			}
+		}
+	}
+
+	hasTypedAnswer := scenarioPattern.MatchString(d.text) || answerFilePattern.MatchString(d.text)
+	if len(names) == 0 && (hasTypedAnswer || containsAnswer(d.source)) {
+		return []string{anyQuestion}
+	}
+	return names
+}
+
+func (d document) mightBeGraded() bool { return len(d.questions()) > 0 }
+
 // stripHTML returns the text that a browser would show, with one line for each paragraph.
 func stripHTML(source string) string {
 	var shown strings.Builder

@@ -1,6 +1,7 @@
 package grade
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -25,7 +26,7 @@ const (
 )
 
 // collectClass finds the students in paths, which are tables, one directory, or a file or folder for each student.
-func collectClass(paths []string, idColumn string) (*class, error) {
+func collectClass(paths []string, flags columnFlags) (*class, error) {
 	c := &class{byKey: map[string]*student{}}
 	isDirectory := false
 	for _, path := range paths {
@@ -41,7 +42,7 @@ func collectClass(paths []string, idColumn string) (*class, error) {
 
 	var err error
 	if !isDirectory {
-		if c.isFromTable, err = areTables(paths, idColumn); err != nil {
+		if c.isFromTable, err = areTables(paths, flags); err != nil {
 			return nil, err
 		}
 	}
@@ -49,17 +50,18 @@ func collectClass(paths []string, idColumn string) (*class, error) {
 	switch {
 	case c.isFromTable:
 		for _, path := range paths {
-			if err := c.addTable(path, idColumn, len(paths) > 1); err != nil {
+			if err := c.addTable(path, flags, len(paths) > 1); err != nil {
 				return nil, cli.FileError(path, err)
 			}
 		}
-	case idColumn != "":
+	case flags.id != "":
 		return nil, errors.New("--id-column is for tables: without one, the IDs are the names of the files")
+	case len(flags.answers) > 0:
+		return nil, errors.New("--answer-column is for tables: without one, all of a student's files are graded")
 	case isDirectory:
 		err = c.addDirectory(paths[0])
 	default:
-		c.addFiles(paths)
-		err = checkOnePerStudent(paths)
+		err = cmp.Or(c.addFiles(paths), checkDistinctIDs(paths))
 	}
 	return c, err
 }
@@ -72,12 +74,12 @@ func isWorkbook(path string) bool { return hasExtension(path, ".xlsx", ".xls", "
 
 // areTables reports whether paths are tables of students. A single file that isn't text is an error, because it's more
 // likely to be the whole class's archive than one student's work.
-func areTables(paths []string, idColumn string) (bool, error) {
+func areTables(paths []string, flags columnFlags) (bool, error) {
 	isOtherFile := func(path string) bool { return !hasExtension(path, ".csv", ".tsv") }
 	if len(paths) > 1 {
 		return !slices.ContainsFunc(paths, isOtherFile), nil
 	}
-	if !isOtherFile(paths[0]) || idColumn != "" {
+	if !isOtherFile(paths[0]) || flags.id != "" || len(flags.answers) > 0 {
 		return true, nil
 	}
 
@@ -94,13 +96,13 @@ func areTables(paths []string, idColumn string) (bool, error) {
 	return true, nil
 }
 
-// checkOnePerStudent returns an error if grading each of paths as one student's work might merge several students.
-func checkOnePerStudent(paths []string) error {
+// checkDistinctIDs returns an error if paths in different directories give the same ID, and so might be two students.
+func checkDistinctIDs(paths []string) error {
 	seen := map[string]string{}
 	for i, id := range fileIDs(paths) {
 		path := filepath.Clean(paths[i])
-		if name := filepath.Base(path); moodleName.MatchString(name) || blackboardName.MatchString(name) {
-			continue // the platform has identified the student
+		if isNamedByPlatform(path) {
+			continue
 		}
 
 		if other, ok := seen[idKey(id)]; ok && filepath.Dir(other) != filepath.Dir(path) {
@@ -108,32 +110,8 @@ func checkOnePerStudent(paths []string) error {
 				"or pass the directory that contains the students' folders", other, path, id)
 		}
 		seen[idKey(id)] = path
-
-		if names := entriesWithAnswers(path); len(names) > 1 {
-			return fmt.Errorf("%s might hold several students (%s): if so, grade it by itself, "+
-				"or else pass the directory that contains the students' folders", path, formatList(names))
-		}
 	}
 	return nil
-}
-
-// entriesWithAnswers returns the names of the files and folders in dir that contain an answer.
-func entriesWithAnswers(dir string) (names []string) {
-	if info, err := os.Lstat(dir); err != nil || !info.IsDir() {
-		return nil
-	}
-
-	entries, _ := os.ReadDir(dir) // grading reports what can't be read
-	for _, e := range entries {
-		if isClutter(e.Name()) {
-			continue
-		}
-		documents, _ := readSubmission(filepath.Join(dir, e.Name()))
-		if slices.ContainsFunc(documents, func(d document) bool { return containsAnswer(d.source) }) {
-			names = append(names, e.Name())
-		}
-	}
-	return names
 }
 
 func (c *class) addDirectory(dir string) error {
@@ -151,8 +129,7 @@ func (c *class) addDirectory(dir string) error {
 	if len(paths) == 0 {
 		return fmt.Errorf("%s: the directory contains no submissions", dir)
 	}
-	c.addFiles(paths)
-	return nil
+	return c.addFiles(paths)
 }
 
 // isClutter reports whether a file is hidden, or was added by an operating system or by Gradescope.
@@ -161,11 +138,13 @@ func isClutter(name string) bool {
 		slices.Contains([]string{"__MACOSX", "desktop.ini", "Thumbs.db", "submission_metadata.yml"}, name)
 }
 
-func (c *class) addFiles(paths []string) {
+func (c *class) addFiles(paths []string) error {
 	for i, id := range fileIDs(paths) {
 		path := paths[i]
-		c.add(id, part{place: filepath.Base(path), read: func() ([]document, error) { return readSubmission(path) }})
+		read := func() ([]document, error) { return readSubmission(path) }
+		c.add(id, part{place: filepath.Base(path), doubt: sectionDoubt(path, id), read: read})
 	}
+	return c.checkSections()
 }
 
 // knownExtensions are removed from a file's name to get the ID. Any other ending may belong to it, as in ben@uni.edu.
@@ -177,6 +156,12 @@ var (
 	moodleName     = regexp.MustCompile(`^(.+_[0-9]+)_assignsubmission_`)
 	blackboardName = regexp.MustCompile(`^(.+?)_attempt_[0-9]{4}(-[0-9]{2}){5}`)
 )
+
+// isNamedByPlatform reports whether a learning platform has already identified the student whose work is at path.
+func isNamedByPlatform(path string) bool {
+	name := filepath.Base(path)
+	return moodleName.MatchString(name) || blackboardName.MatchString(name)
+}
 
 // fileIDs returns the student's ID for each path.
 func fileIDs(paths []string) []string {
@@ -207,21 +192,27 @@ func fileIDs(paths []string) []string {
 	return ids
 }
 
-// readSubmission reads the file at root, or the files below it. It follows no symbolic links, which could lead to
-// another student's work. Its only error is for a table of students, which would otherwise count as one student.
-func readSubmission(root string) (documents []document, tableErr error) {
-	visited := 0
-	err := filepath.WalkDir(root, func(path string, e fs.DirEntry, err error) error {
+// walkSubmission visits root and whatever is below it, except for clutter. It follows no symbolic links, which could
+// lead to another student's work.
+func walkSubmission(root string, visit func(path string, e fs.DirEntry) error) error {
+	return filepath.WalkDir(root, func(path string, e fs.DirEntry, err error) error {
 		switch {
 		case err != nil:
 			return err
-		case path != root && isClutter(e.Name()):
-			if e.IsDir() {
-				return fs.SkipDir
-			}
-			return nil
+		case path == root || !isClutter(e.Name()):
+			return visit(path, e)
+		case e.IsDir():
+			return fs.SkipDir
 		}
+		return nil
+	})
+}
 
+// readSubmission reads the file at root, or the files below it. Its only error is for a table of students, which would
+// otherwise count as one student.
+func readSubmission(root string) (documents []document, tableErr error) {
+	visited := 0
+	err := walkSubmission(root, func(path string, e fs.DirEntry) error {
 		if visited++; visited > maxSubmissionFiles {
 			return fmt.Errorf("it has more than %d files and directories", maxSubmissionFiles)
 		}

@@ -2,6 +2,7 @@ package grade
 
 import (
 	"encoding/csv"
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -205,9 +206,58 @@ func TestGradeDownloadedDirectories(t *testing.T) {
 	})), "anna_li yes", "ben_li no")
 }
 
-func TestSummaryRevealsAClassInOneFolder(t *testing.T) {
-	dir := writeFiles(t, map[string]string{"all/anna.txt": winningLink, "all/ben.txt": losingLink})
-	if _, summary, _ := runGrade(t, "2", dir); !strings.Contains(summary, "all (anna.txt, ben.txt)") {
+// classDirectory returns a directory with the given files, in which only anna's links and the final ones are correct.
+func classDirectory(t *testing.T, names string) string {
+	files := map[string]string{}
+	for name := range strings.SplitSeq(names, ",") {
+		files[name] = losingLink
+		if strings.Contains(name, "anna") || strings.Contains(name, "final") {
+			files[name] = winningLink
+		}
+	}
+	return writeFiles(t, files)
+}
+
+func TestSectionsAreRefused(t *testing.T) {
+	large := "x/anna.txt"
+	for i := range maxSubmissionFiles {
+		large += fmt.Sprintf(",x/%d.txt", 1000+i)
+	}
+	for names, want := range map[string]string{
+		"x/anna/run.txt,x/ben/run.txt,y/cleo/run.txt,y/dora/run.txt":  "x might hold several students (anna, ben)",
+		"x/anna.txt,x/ben.txt,y/cleo.txt":                             "x might hold several students (anna, ben)",
+		"sectionA/anna/run.txt,sectionB/ben/run.txt":                  "sectionA might hold several students (anna)",
+		"fall/x/anna.txt,fall/x/ben.txt":                              "(x/anna, x/ben)",
+		"hw1/anna.txt,hw1/ben.txt,hw2/anna.txt,hw2/ben.txt":           "(anna, ben)",
+		"x/hw2_anna.txt,x/hw2_ben.txt":                                "(hw2_anna, hw2_ben)",
+		"x/submission_101/run.txt,x/submission_102/run.txt":           "(submission_101, submission_102)",
+		"x/A_1_assignsubmission_/a.txt,x/B_2_assignsubmission_/a.txt": "(a_1/a, b_2/a)",
+		"x/1.txt,x/2.txt": "(1, 2)",
+		large:             "(1000, 1001, 1002)",
+	} {
+		if rows, _, err := runGrade(t, "2", classDirectory(t, names)); !strings.Contains(fmt.Sprint(err), want) {
+			t.Errorf("%s gives %q and the error %v", names, rows, err)
+		}
+	}
+
+	dir := classDirectory(t, "anna.txt,ben.txt,late/anna.txt,late/cleo.txt")
+	checkVerdicts(t, mustGrade(t, "2", dir), "anna yes", "ben no", "late review")
+}
+
+func TestAttemptsAreNoSection(t *testing.T) {
+	for _, names := range []string{
+		"ben/try1.txt,ben/try2.txt,ben/My final answer.txt",
+		"ben/v1/run.txt,ben/final/run.txt",
+		"ben/Ben_hw2.txt,ben/ben-final.md",
+		"ben/lost-write.txt,ben/lost-write (1).txt,ben/lost-write.html,ben/final.txt",
+	} {
+		checkVerdicts(t, mustGrade(t, "2", classDirectory(t, names)), "ben yes")
+	}
+}
+
+func TestSummaryListsMergedFiles(t *testing.T) {
+	_, summary, _ := runGrade(t, "2", classDirectory(t, "ben/draft.txt,ben/final.txt"))
+	if !strings.Contains(summary, "ben (draft.txt, final.txt)") {
 		t.Error(summary)
 	}
 }
@@ -218,7 +268,7 @@ func TestPathsThatMergeStudentsAreRefused(t *testing.T) {
 		"f/anna/answer.txt": winningLink, "f/anna/notes.txt": "It was hard.", "f/ben/answer.txt": losingLink,
 	}))
 	for paths, want := range map[string]string{
-		"a b":                                "a might hold several students (anna.txt, ben.txt)",
+		"a b":                                "a might hold several students (anna, ben)",
 		"b/cleo.txt f":                       "f might hold several students (anna, ben)",
 		"f/anna/answer.txt f/ben/answer.txt": `both give the ID "answer"`,
 	} {

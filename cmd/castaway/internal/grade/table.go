@@ -1,6 +1,7 @@
 package grade
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -23,7 +24,7 @@ const (
 )
 
 // addTable adds a student for each ID in the table at path. isOneOfSeveral adds the path to the summary's notes.
-func (c *class) addTable(path, idColumn string, isOneOfSeveral bool) error {
+func (c *class) addTable(path string, flags columnFlags, isOneOfSeveral bool) error {
 	file, err := os.Open(path)
 	if err != nil {
 		return err
@@ -34,7 +35,7 @@ func (c *class) addTable(path, idColumn string, isOneOfSeveral bool) error {
 		return err
 	}
 
-	t, err := parseTable(source, idColumn)
+	t, err := parseTable(source, flags)
 	if err != nil {
 		return err
 	}
@@ -68,18 +69,21 @@ type table struct {
 	personColumns map[personDetail][]int
 	// teacherColumns contain solutions that aren't the students' work.
 	teacherColumns []int
+	// answerColumns are the only ones to grade, if the teacher has chosen any.
+	answerColumns []int
 	// isSpaced is set if the table has a space after its separators.
 	isSpaced bool
 }
 
-func parseTable(source, idColumn string) (*table, error) {
-	l, err := findLayout(source, idColumn)
+func parseTable(source string, flags columnFlags) (*table, error) {
+	l, err := findLayout(source, flags.id)
 	if err != nil {
 		return nil, err
 	}
 	t := &table{layout: l, isSpaced: l.hasSpacedHeadings(), personColumns: map[personDetail][]int{}}
-	t.teacherColumns = slices.DeleteFunc(l.header.columnsMatching(teacherHeading),
-		func(column int) bool { return column == l.idColumn })
+	if err := t.chooseAnswerColumns(flags.answers); err != nil {
+		return nil, err
+	}
 	if !l.isChosen {
 		for detail, pattern := range detailHeadings {
 			t.personColumns[detail] = l.header.columnsMatching(pattern)
@@ -104,11 +108,11 @@ func parseTable(source, idColumn string) (*table, error) {
 	if err := t.addRows(rows); err != nil {
 		return nil, err
 	}
-	if !slices.ContainsFunc(t.students, row.mightHoldAnswer) {
+	if !slices.ContainsFunc(t.students, func(r row) bool { return row{cells: t.gradedCells(r)}.mightHoldAnswer() }) {
 		return nil, errors.New("no row contains a link or an answer: export the students' responses, " +
 			"with each link's address as the text of its cell")
 	}
-	return t, t.checkIDColumn()
+	return t, cmp.Or(t.checkIDColumn(), t.checkAnswerColumns())
 }
 
 func (r row) mightHoldAnswer() bool {
@@ -148,7 +152,6 @@ func (t *table) addRows(rows []row) error {
 			if err := t.checkRow(r); err != nil {
 				return fmt.Errorf("line %d: %w", r.line, err)
 			}
-			r.cells = slices.DeleteFunc(r.cells, t.isTeacherCell)
 			t.students = append(t.students, r)
 		}
 	}
@@ -168,6 +171,7 @@ var (
 func (t *table) checkRow(r row) error {
 	id := t.id(r)
 	hasSwallowedRow := slices.ContainsFunc(r.cells, func(c cell) bool { return swallowedRow.MatchString(c.text) })
+	skipsColumns := len(t.teacherColumns)+len(t.answerColumns) > 0
 	switch {
 	case id == "":
 		return fmt.Errorf("the row has no ID in %s: fill it in, delete the row, or choose another --id-column",
@@ -184,15 +188,10 @@ func (t *table) checkRow(r row) error {
 		return errors.New("a quote in this row seems to enclose other rows: export the table as CSV")
 	case slices.ContainsFunc(r.cells, func(c cell) bool { return c.column < t.width(r)-1 && t.enclosesRow(r, c) }):
 		return errors.New(strayQuoteProblem)
-	case t.hasExtraCells(r) && (t.idColumn > 0 || t.idKind() == personName || len(t.teacherColumns) > 0):
+	case t.hasExtraCells(r) && (t.idColumn > 0 || t.idKind() == personName || skipsColumns):
 		return errors.New("the row has more cells than there are headings: put quotes around cells with a separator")
 	}
 	return nil
-}
-
-func (t *table) isTeacherCell(c cell) bool {
-	_, ok := slices.BinarySearch(t.teacherColumns, c.column)
-	return ok
 }
 
 func (t *table) idKind() headingKind { return kindOf(t.header.at(t.idColumn)) }
@@ -290,10 +289,8 @@ func (t *table) part(r row, place string) part {
 	}
 
 	p.read = func() (documents []document, _ error) {
-		for _, c := range t.joinExtraCells(r) {
-			if c.column != t.idColumn {
-				documents = append(documents, newDocument(place, c.text))
-			}
+		for _, c := range t.gradedCells(r) {
+			documents = append(documents, newDocument(place, c.text))
 		}
 		return documents, nil
 	}

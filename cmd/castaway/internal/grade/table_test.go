@@ -34,6 +34,8 @@ var ordinaryTables = map[string]string{
 	"lines in a cell":  "id,comment,link\nanna,\"Hi,\nthanks, Anna\",WIN\nben,,\"LOSE\nI tried min(a,b)\"",
 	"solution":         "id,Response 1,Right answer 1\nanna,WIN,WIN\nben,,WIN",
 	"solution first":   "id,Correct answer,Answer\nanna,WIN,WIN\nben,WIN,LOSE",
+	"two attempts":     "id,Attempt 1,Attempt 2\nanna,LOSE,WIN\nben,,LOSE",
+	"unusual heading":  "id,Abgabe,Notiz\nanna,WIN,\nben,LOSE,sorry",
 	"same names":       "id,First name,Surname,link\nanna,Anna,Li,LOSE\nanna,anna,,WIN\nben,Ben,Li,LOSE",
 	"answer first":     "Link,Student No.\nWIN,anna\nLOSE,ben",
 	"names":            "Name,Link\nanna,WIN\nben,LOSE",
@@ -110,6 +112,45 @@ func TestAmbiguousTables(t *testing.T) {
 			checkVerdicts(t, mustGrade(t, "2", "--id-column", c.flag, path), "anna yes", "ben no")
 		}
 	}
+}
+
+func TestSolutionColumnUnderAnyHeading(t *testing.T) {
+	for table, flag := range map[string]string{
+		"id,Link,Key\nanna,WIN,WIN\nben,LOSE,WIN":                 "link",
+		"id,Abgabe,Lösung\nanna,WIN,WIN\nben,,WIN":                "Abgabe",
+		"id,Answer,Response\nanna,WIN,WIN\nben,WIN,LOSE":          "Response",
+		"id,Link,Comment\nanna,WIN,Good\nben,,Compare with WIN":   "Link",
+		"id,Link,Solution\nanna,WIN,WIN\nben,no idea,WIN&at=1.5s": "Link",
+		"id,Link,\nanna,WIN,WIN\nben,LOSE,WIN":                    "2",
+	} {
+		path := writeFile(t, "form.csv", expand(table))
+		if rows, _, err := runGrade(t, "2", path); !strings.Contains(fmt.Sprint(err), "might contain a solution") {
+			t.Errorf("%q gives %q and the error %v", table, rows, err)
+		}
+		checkVerdicts(t, mustGrade(t, "2", "--answer-column", flag, path), "anna yes", "ben no")
+	}
+
+	for _, c := range []struct{ lesson, table, flag, wantErr string }{
+		{"2", "id,Link,Key\nanna,,WIN\nben,no idea,WIN", "", `one of the columns "Link", "Key" might`},
+		{"rules:quorum", "id,Q,Key\nben,rule quorum true,Use rule quorum votes > members / 2", "", `"Q", "Key" might`},
+		{"2", "id,Link\nanna,WIN", "Lnik", `0 columns have the heading "Lnik"`},
+		{"2", "id,Link,Note\nanna,WIN,late", "Note", "no row contains a link"},
+	} {
+		args := []string{c.lesson, writeFile(t, "form.csv", expand(c.table))}
+		if c.flag != "" {
+			args = append(args, "--answer-column", c.flag)
+		}
+		if rows, _, err := runGrade(t, args...); !strings.Contains(fmt.Sprint(err), c.wantErr) {
+			t.Errorf("%q gives %q and the error %v", c.table, rows, err)
+		}
+	}
+}
+
+// Columns for different questions aren't rivals, even if everybody has given the same answer.
+func TestOneColumnForEachRule(t *testing.T) {
+	const answers = ",rule quorum votes > members / 2,rule leader-commit entry.term == my.term\n"
+	path := writeFile(t, "form.csv", "id,How many?,When?\nanna"+answers+"ben"+answers)
+	checkVerdicts(t, mustGrade(t, "rules:quorum,leader-commit", path), "anna yes", "ben yes")
 }
 
 func TestSummaryExplainsTheTable(t *testing.T) {
@@ -203,7 +244,7 @@ func TestLargeTables(t *testing.T) {
 		path := writeFile(t, "form.csv", c.table)
 		var before, after runtime.MemStats
 		runtime.ReadMemStats(&before)
-		_, err := collectClass([]string{path}, "")
+		_, err := collectClass([]string{path}, columnFlags{})
 		runtime.ReadMemStats(&after)
 
 		if (err == nil) != (c.wantErr == "") || !strings.Contains(fmt.Sprint(err), c.wantErr) {
@@ -227,7 +268,7 @@ func FuzzTable(f *testing.F) {
 	f.Fuzz(func(t *testing.T, source, flag string) {
 		source = strings.ReplaceAll(expand(source), "\r", "\n") // as text.Read does
 		isTable(newDocument("form", source))
-		parsed, err := parseTable(source, flag)
+		parsed, err := parseTable(source, columnFlags{id: flag})
 		if err != nil {
 			return
 		}
