@@ -68,6 +68,7 @@ func readEach(report fs.FS, pattern string, read func(in *bufio.Reader, name str
 // reads until an error, which is io.EOF at the end of in.
 func eachEtcdObject[T any](in *bufio.Reader, what string, convert func(line int, object *T) error) error {
 	var inspector objectInspector
+	decoder := newStrictDecoder()
 	for objects := (jsonSplitter{in: in}); ; {
 		text, err := objects.next()
 		if err != nil {
@@ -75,7 +76,7 @@ func eachEtcdObject[T any](in *bufio.Reader, what string, convert func(line int,
 		}
 
 		var object T
-		if err = decodeInspected(text, &object, &inspector); err != nil {
+		if err = decodeInspected(text, &object, decoder, &inspector); err != nil {
 			return errorAt(objects.objectLine, "not %s as etcd's robustness tests write it: %v", what, err)
 		}
 		if err := cmp.Or(convert(objects.objectLine, &object), rejectLeftover(&object, what)); err != nil {
@@ -86,13 +87,13 @@ func eachEtcdObject[T any](in *bufio.Reader, what string, convert func(line int,
 
 // decodeInspected decodes text into *object if it passes the inspection, which needs valid JSON. Decoding validates the
 // text anyway, so only one that is long enough to exceed the limits has to be validated separately beforehand.
-func decodeInspected(text []byte, object any, inspector *objectInspector) (err error) {
+func decodeInspected(text []byte, object any, decoder *strictDecoder, inspector *objectInspector) (err error) {
 	if len(text) > maxElements && json.Valid(text) {
 		_, err = inspector.inspect(text, true)
 		if err == nil {
-			err = decodeStrict(text, object, nil)
+			err = decoder.decode(text, object, nil)
 		}
-	} else if err = decodeStrict(text, object, nil); err == nil {
+	} else if err = decoder.decode(text, object, nil); err == nil {
 		_, err = inspector.inspect(text, true)
 	}
 	return err

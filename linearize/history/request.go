@@ -190,9 +190,25 @@ func decodeRequest(b []byte) (kv.Request, error) {
 // decodeStrict decodes the JSON object b into dst, and rejects unknown fields at any depth. The error suggests the
 // closest of validNames.
 func decodeStrict(b []byte, dst any, validNames []string) error {
-	d := json.NewDecoder(bytes.NewReader(b))
-	d.DisallowUnknownFields()
-	err := d.Decode(dst)
+	return newStrictDecoder().decode(b, dst, validNames)
+}
+
+// strictDecoder keeps the buffer of decodeStrict from one object to the next. It can't be used after an error.
+type strictDecoder struct {
+	source  bytes.Reader
+	decoder *json.Decoder
+}
+
+func newStrictDecoder() *strictDecoder {
+	d := &strictDecoder{}
+	d.decoder = json.NewDecoder(&d.source)
+	d.decoder.DisallowUnknownFields()
+	return d
+}
+
+func (d *strictDecoder) decode(b []byte, dst any, validNames []string) error {
+	d.source.Reset(b)
+	err := d.decoder.Decode(dst)
 	if err == nil {
 		return nil
 	}
