@@ -3,7 +3,6 @@ package grade
 import (
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strconv"
 
@@ -13,11 +12,11 @@ import (
 
 var (
 	// teacherHeading matches the columns in which a quiz's export or the teacher gives the solution.
-	teacherHeading = regexp.MustCompile(`^((correct|right|model|expected|sample|example|reference|official)` +
+	teacherHeading = lazyRegexp(`^((correct|right|model|expected|sample|example|reference|official)` +
 		`(answer|response|solution|link|rule)s?|expected|(answer|solution)key|musterlösung|richtigeantwort` +
 		`|(teacher|instructor|grader)('?s)?(answer|solution|feedback|comment|note)s?)$`)
 	// answerHeading matches the usual columns for a student's work. "Solution" could be either kind.
-	answerHeading = regexp.MustCompile(
+	answerHeading = lazyRegexp(
 		`^(student('?s)?|first|second|third|final|question|q)?(answer|attempt|link|response|submission|try|url)s?$`)
 )
 
@@ -36,7 +35,7 @@ func (t *table) chooseAnswerColumns(flags []string) error {
 	}
 
 	if len(flags) == 0 {
-		t.teacherColumns = slices.DeleteFunc(t.header.columnsMatching(teacherHeading),
+		t.teacherColumns = slices.DeleteFunc(t.header.columnsMatching(teacherHeading()),
 			func(column int) bool { return column == t.idColumn })
 	}
 	return nil
@@ -91,7 +90,7 @@ func (t *table) checkAnswerColumns() error {
 	}
 
 	summaries := t.summarizeAnswers()
-	usual := t.header.columnsMatching(answerHeading)
+	usual := t.header.columnsMatching(answerHeading())
 	rivals := map[string][]int{} // the columns that answer each question, or look as if they should
 	for _, column := range slices.Sorted(maps.Keys(summaries)) {
 		for question := range summaries[column].questions {

@@ -3,7 +3,6 @@ package grade
 import (
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -165,7 +164,7 @@ func (s *student) mergedPlaces(documents []document) (places []string) {
 }
 
 // placeholderID matches what forms, spreadsheets, and students write when they have no ID.
-var placeholderID = regexp.MustCompile(`^(#\pL.*|[^\pL\pN]*|0+|x+|n\.?/?a\.?|nan|nil|null|none|no id|tb[ad]|unknown` +
+var placeholderID = lazyRegexp(`^(#\pL.*|[^\pL\pN]*|0+|x+|n\.?/?a\.?|nan|nil|null|none|no id|tb[ad]|unknown` +
 	`|missing|guest|anon(ym(ous)?)?( user)?|not (applicable|available))$`)
 
 // doubt says why the student's parts might be the work of several people. It's empty if nothing suggests that.
@@ -184,7 +183,7 @@ func (s *student) doubt() string {
 		}
 	}
 
-	if len(s.parts) > 1 && placeholderID.MatchString(idKey(s.id)) {
+	if len(s.parts) > 1 && placeholderID().MatchString(idKey(s.id)) {
 		return "several submissions have this placeholder instead of an ID: fill in the students' IDs"
 	}
 	return ""
@@ -235,7 +234,7 @@ func gradeStudent(task assignment, documents []document, seeds seedCheck) (r res
 func (s submission) mightHoldAnswer() bool {
 	links := 0
 	for _, d := range s.documents {
-		if answerHintPattern.MatchString(d.text) {
+		if answerHintPattern().MatchString(d.text) {
 			return true
 		}
 		links += strings.Count(d.source, "://")

@@ -18,21 +18,21 @@ const (
 )
 
 // The usual headings of each kind, as headingKey returns them.
-var usualHeadings = map[headingKind]*regexp.Regexp{
-	identifier: regexp.MustCompile(`^((student|user|login|net|sis|sisuser|sislogin|orgdefined|campus)?id(no|number)?` +
+var usualHeadings = map[headingKind]func() *regexp.Regexp{
+	identifier: lazyRegexp(`^((student|user|login|net|sis|sisuser|sislogin|orgdefined|campus)?id(no|number)?` +
 		`|(student|matric|matriculation|matrikel|roll|candidate|registration)(no|nr|num|number|nummer)` +
 		`|(student)?(username|login)|identifier|benutzername)$`),
-	emailAddress: regexp.MustCompile(`^(student)?e?mail(address|adresse)?$`),
-	personName:   regexp.MustCompile(`^(student|(student|full)?name)$`),
+	emailAddress: lazyRegexp(`^(student)?e?mail(address|adresse)?$`),
+	personName:   lazyRegexp(`^(student|(student|full)?name)$`),
 }
 
 // fillerWords turn a heading into a form's question, as in "Please enter your student ID".
 var fillerWords = strings.Fields("what what's is your please enter type the university school college")
 
-var parenthesized = regexp.MustCompile(`\(.*?\)`)
+var parenthesized = lazyRegexp(`\(.*?\)`)
 
 // digitAfterLetter matches IDs such as id4711, but not the number with which Canvas starts a question.
-var digitAfterLetter = regexp.MustCompile(`\pL.*[0-9]`)
+var digitAfterLetter = lazyRegexp(`\pL.*[0-9]`)
 
 // headingKey returns a heading in lowercase and with only its letters, omitting fillerWords and parentheses.
 func headingKey(heading string) string {
@@ -41,7 +41,7 @@ func headingKey(heading string) string {
 		return ""
 	}
 
-	heading = strings.ReplaceAll(parenthesized.ReplaceAllString(strings.ToLower(heading), ""), "#", " number")
+	heading = strings.ReplaceAll(parenthesized().ReplaceAllString(strings.ToLower(heading), ""), "#", " number")
 	words := strings.FieldsFunc(heading, func(r rune) bool { return !unicode.IsLetter(r) && r != '\'' })
 	return strings.Join(slices.DeleteFunc(words, func(w string) bool { return slices.Contains(fillerWords, w) }), "")
 }
@@ -53,8 +53,8 @@ func kindOf(heading string) headingKind {
 
 	key := headingKey(heading)
 	for kind := identifier; kind > otherHeading; kind-- {
-		if usualHeadings[kind].MatchString(key) &&
-			!digitAfterLetter.MatchString(parenthesized.ReplaceAllString(heading, "")) {
+		if usualHeadings[kind]().MatchString(key) &&
+			!digitAfterLetter().MatchString(parenthesized().ReplaceAllString(heading, "")) {
 			return kind
 		}
 	}
@@ -64,11 +64,11 @@ func kindOf(heading string) headingKind {
 // personDetail is something that tells apart two people who gave the same ID.
 type personDetail string
 
-var detailHeadings = map[personDetail]*regexp.Regexp{
+var detailHeadings = map[personDetail]func() *regexp.Regexp{
 	"email":      usualHeadings[emailAddress],
-	"name":       regexp.MustCompile(`^(student|(student|full|first(name)?(and)?last|last(name)?first)?name)$`),
-	"first name": regexp.MustCompile(`^(student)?((first|given|fore|vor)(names?)?|prénom|nombre)$`),
-	"last name":  regexp.MustCompile(`^(student)?((last|family|sur|nach|familien)(names?)?|nom|apellidos?)$`),
+	"name":       lazyRegexp(`^(student|(student|full|first(name)?(and)?last|last(name)?first)?name)$`),
+	"first name": lazyRegexp(`^(student)?((first|given|fore|vor)(names?)?|prénom|nombre)$`),
+	"last name":  lazyRegexp(`^(student)?((last|family|sur|nach|familien)(names?)?|nom|apellidos?)$`),
 }
 
 // columnsMatching returns the columns of a row of headings whose headingKey matches pattern.

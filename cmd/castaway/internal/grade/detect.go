@@ -2,28 +2,28 @@ package grade
 
 import (
 	"encoding/json"
-	"regexp"
 	"slices"
 	"strings"
 )
 
 var (
-	htmlHeading = regexp.MustCompile(`(?i)<th\b[^<>]*>([^<]*)`)
-	jsonStart   = regexp.MustCompile(`^\s*[\[{]`)
+	htmlHeading = lazyRegexp(`(?i)<th\b[^<>]*>([^<]*)`)
+	jsonStart   = lazyRegexp(`^\s*[\[{]`)
 )
 
 // isExport reports whether markup is a table in HTML or JSON, which learning platforms offer next to CSV. We can't read
 // those, but they mustn't pass for one student's work. Mail uses tables for layout, so the headings matter.
 func isExport(markup string) bool {
 	isUsual := func(match []string) bool { return kindOf(match[1]) != otherHeading }
-	return jsonStart.MatchString(markup) || slices.ContainsFunc(htmlHeading.FindAllStringSubmatch(markup, -1), isUsual)
+	headings := htmlHeading().FindAllStringSubmatch(markup, -1)
+	return jsonStart().MatchString(markup) || slices.ContainsFunc(headings, isUsual)
 }
 
 func isMarkup(source string) bool {
 	return strings.HasPrefix(strings.TrimSpace(source), "<") || json.Valid([]byte(source))
 }
 
-var answerLabel = regexp.MustCompile(`(?i)^(link|url|answer|solution):?$`)
+var answerLabel = lazyRegexp(`(?i)^(link|url|answer|solution):?$`)
 
 // isTable reports whether a document that isn't known to be a table appears to hold the rows of several students.
 func isTable(d document) bool {
@@ -40,7 +40,7 @@ func isTable(d document) bool {
 		if hasAnswer {
 			first := rows[len(rows)-1]
 			fitsHeader := first.width == l.header.width || l.header.bestKind() == identifier
-			if fitsHeader && !answerLabel.MatchString(first.at(0)) {
+			if fitsHeader && !answerLabel().MatchString(first.at(0)) {
 				return true
 			}
 		} else if hasExtension(d.name, ".csv", ".tsv") && slices.ContainsFunc(rows, row.mightHoldAnswer) {
@@ -70,5 +70,5 @@ func (s sheet) hasRegularRows() bool {
 			similar++
 		}
 	}
-	return similar > 2 || (similar == 2 && !answerLabel.MatchString(first.at(0)))
+	return similar > 2 || (similar == 2 && !answerLabel().MatchString(first.at(0)))
 }

@@ -11,7 +11,6 @@ import (
 	"mime/quotedprintable"
 	"net/mail"
 	"net/textproto"
-	"regexp"
 	"strings"
 
 	"golang.org/x/net/html"
@@ -31,11 +30,11 @@ type document struct {
 }
 
 // htmlPattern recognizes the HTML in which mail programs and learning platforms store what a student typed.
-var htmlPattern = regexp.MustCompile(`(?i)</(a|body|div|html|li|p|pre|span|td)>|<br\s*/?>`)
+var htmlPattern = lazyRegexp(`(?i)</(a|body|div|html|li|p|pre|span|td)>|<br\s*/?>`)
 
 func newDocument(name, source string) document {
 	d := document{name: name, source: source, text: source}
-	if htmlPattern.MatchString(source) {
+	if htmlPattern().MatchString(source) {
 		d.text = stripHTML(source)
 	}
 	return d
@@ -50,7 +49,7 @@ const anyQuestion = ""
 
 // questions returns what d has something to grade for: the names of rules, or else anyQuestion.
 func (d document) questions() (names []string) {
-	for _, m := range statementPattern.FindAllStringSubmatch(d.text, -1) {
+	for _, m := range statementPattern().FindAllStringSubmatch(d.text, -1) {
 		names = append(names, strings.ToLower(m[1]))
 	}
 	for _, l := range findLinks(d.source) {
@@ -61,7 +60,7 @@ func (d document) questions() (names []string) {
 		}
 	}
 
-	hasTypedAnswer := scenarioPattern.MatchString(d.text) || answerFilePattern.MatchString(d.text)
+	hasTypedAnswer := scenarioPattern().MatchString(d.text) || answerFilePattern().MatchString(d.text)
 	if len(names) == 0 && (hasTypedAnswer || containsAnswer(d.source)) {
 		return []string{anyQuestion}
 	}

@@ -1,7 +1,6 @@
 package grade
 
 import (
-	"regexp"
 	"strings"
 	"unicode"
 
@@ -24,14 +23,14 @@ func openExercise(name, source string) (assignment, error) {
 func (exerciseAssignment) goals() int { return 1 }
 
 var (
-	answerFilePattern = regexp.MustCompile(`(?m)^[\t\p{Zs}]*(txn|choose)[\t\p{Zs}]`)
-	answerLinePattern = regexp.MustCompile(`^(|#.*|txn\s+\S+|(choose|if|and|then|else)\s.*)$`)
+	answerFilePattern = lazyRegexp(`(?m)^[\t\p{Zs}]*(txn|choose)[\t\p{Zs}]`)
+	answerLinePattern = lazyRegexp(`^(|#.*|txn\s+\S+|(choose|if|and|then|else)\s.*)$`)
 )
 
 func (a exerciseAssignment) grade(s submission) result {
 	var all attempts[document]
 	for _, d := range s.documents {
-		if answerFilePattern.MatchString(d.text) {
+		if answerFilePattern().MatchString(d.text) {
 			all.add(d)
 		}
 	}
@@ -76,7 +75,7 @@ func (a exerciseAssignment) check(d document) result {
 // by a message, a form has joined its lines, or a word processor has replaced its quotes.
 func isPlainAnswer(text string) bool {
 	for line := range strings.Lines(text) {
-		if !isASCII(line) || !answerLinePattern.MatchString(strings.TrimSpace(line)) {
+		if !isASCII(line) || !answerLinePattern().MatchString(strings.TrimSpace(line)) {
 			return false
 		}
 	}

@@ -8,7 +8,6 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -153,14 +152,14 @@ var knownExtensions = strings.Fields(`.answer .csv .doc .docx .eml .htm .html .j
 
 // Learning platforms give each of a student's files or folders its own name.
 var (
-	moodleName     = regexp.MustCompile(`^(.+_[0-9]+)_assignsubmission_`)
-	blackboardName = regexp.MustCompile(`^(.+?)_attempt_[0-9]{4}(-[0-9]{2}){5}`)
+	moodleName     = lazyRegexp(`^(.+_[0-9]+)_assignsubmission_`)
+	blackboardName = lazyRegexp(`^(.+?)_attempt_[0-9]{4}(-[0-9]{2}){5}`)
 )
 
 // isNamedByPlatform reports whether a learning platform has already identified the student whose work is at path.
 func isNamedByPlatform(path string) bool {
 	name := filepath.Base(path)
-	return moodleName.MatchString(name) || blackboardName.MatchString(name)
+	return moodleName().MatchString(name) || blackboardName().MatchString(name)
 }
 
 // fileIDs returns the student's ID for each path.
@@ -169,9 +168,9 @@ func fileIDs(paths []string) []string {
 	var titled []int
 	for i, path := range paths {
 		ids[i] = filepath.Base(path)
-		if m := moodleName.FindStringSubmatch(ids[i]); m != nil {
+		if m := moodleName().FindStringSubmatch(ids[i]); m != nil {
 			ids[i] = m[1]
-		} else if m := blackboardName.FindStringSubmatch(ids[i]); m != nil {
+		} else if m := blackboardName().FindStringSubmatch(ids[i]); m != nil {
 			ids[i] = m[1]
 			titled = append(titled, i)
 		} else if info, err := os.Lstat(path); err == nil && !info.IsDir() && hasExtension(path, knownExtensions...) {

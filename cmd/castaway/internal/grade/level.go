@@ -2,7 +2,6 @@ package grade
 
 import (
 	"fmt"
-	"regexp"
 	"strconv"
 	"strings"
 
@@ -59,12 +58,12 @@ func (a levelAssignment) grade(s submission) result {
 }
 
 // movesPattern matches moves such as crash-S1.read-Bob-S3, without the punctuation of a sentence around the link.
-var movesPattern = regexp.MustCompile(`^[[:alnum:]]+(?:[._-][[:alnum:]]+)*`)
+var movesPattern = lazyRegexp(`^[[:alnum:]]+(?:[._-][[:alnum:]]+)*`)
 
 // gradeMoves grades a link from a lesson's page.
 func (a levelAssignment) gradeMoves(l address, seeds seedCheck) result {
 	seed, hasSeed := l.homeworkSeed()
-	moves := movesPattern.FindString(l.param("moves"))
+	moves := movesPattern().FindString(l.param("moves"))
 	switch {
 	case l.lesson() != a.lesson || !hasSeed:
 		return wrongLesson(l)

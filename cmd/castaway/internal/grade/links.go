@@ -1,7 +1,6 @@
 package grade
 
 import (
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -16,11 +15,11 @@ type address string
 
 var (
 	// homeworkPattern matches the addresses that have something to do with homework.
-	homeworkPattern = regexp.MustCompile(
+	homeworkPattern = lazyRegexp(
 		`^s(=|%3[dD])[0-9]|(^|[&/])(homework|moves|winners|safe|only|` + anyRuleName + `)=`)
-	lessonPattern    = regexp.MustCompile(`([0-9]+-[a-z-]+)&homework=`)
-	seedPattern      = regexp.MustCompile(`^([0-9]{1,9})(?:$|[^[:alnum:]])`)
-	blankTaskPattern = regexp.MustCompile(`(homework=[a-z]?[0-9]+|&only=[a-z,%2C-]+)([^&[:alnum:]][^&]*)?$`)
+	lessonPattern    = lazyRegexp(`([0-9]+-[a-z-]+)&homework=`)
+	seedPattern      = lazyRegexp(`^([0-9]{1,9})(?:$|[^[:alnum:]])`)
+	blankTaskPattern = lazyRegexp(`(homework=[a-z]?[0-9]+|&only=[a-z,%2C-]+)([^&[:alnum:]][^&]*)?$`)
 )
 
 // param returns the value of a parameter, which is still percent-encoded, or "" if there is none.
@@ -38,14 +37,14 @@ func (a address) has(name string) bool { return a.param(name) != "" }
 
 // lesson returns the name of the Raft lesson that a is for, or "".
 func (a address) lesson() string {
-	if m := lessonPattern.FindStringSubmatch(string(a)); m != nil {
+	if m := lessonPattern().FindStringSubmatch(string(a)); m != nil {
 		return m[1]
 	}
 	return ""
 }
 
 func (a address) homeworkSeed() (seed uint64, ok bool) {
-	m := seedPattern.FindStringSubmatch(a.param("homework"))
+	m := seedPattern().FindStringSubmatch(a.param("homework"))
 	if m == nil {
 		return 0, false
 	}
@@ -54,7 +53,7 @@ func (a address) homeworkSeed() (seed uint64, ok bool) {
 }
 
 // isBlankTask reports whether a is the link that the teacher sent, without any answer.
-func (a address) isBlankTask() bool { return blankTaskPattern.MatchString(string(a)) }
+func (a address) isBlankTask() bool { return blankTaskPattern().MatchString(string(a)) }
 
 // findLinks returns the homework links in text, which can be plain text, Markdown, or HTML.
 func findLinks(text string) (links []foundLink) {
@@ -69,15 +68,15 @@ func findLinks(text string) (links []foundLink) {
 
 var (
 	// pageLinkPattern matches a link to more than a site's home page. Shortened links often lack the scheme.
-	pageLinkPattern = regexp.MustCompile(`://[^/"<>]+/[\w?#]|\w\.(com|co|gd|gl|ly)/\w`)
+	pageLinkPattern = lazyRegexp(`://[^/"<>]+/[\w?#]|\w\.(com|co|gd|gl|ly)/\w`)
 	// markupLinkPattern matches the addresses in HTML that a reader can't follow.
-	markupLinkPattern = regexp.MustCompile(`(?i)^(xmlns\b|src=)|www\.w3\.org/`)
+	markupLinkPattern = lazyRegexp(`(?i)^(xmlns\b|src=)|www\.w3\.org/`)
 )
 
 // hasOtherLink reports whether text has a link that findLinks doesn't recognize, such as a shortened one.
 func hasOtherLink(text string) bool {
 	isLink := func(w word) bool {
-		return pageLinkPattern.MatchString(w.text) && !markupLinkPattern.MatchString(w.text)
+		return pageLinkPattern().MatchString(w.text) && !markupLinkPattern().MatchString(w.text)
 	}
 	for words := splitWords(text); len(words) > 0; {
 		n := countPieces(words)
@@ -173,7 +172,7 @@ func addressesIn(text string) (addresses []address) {
 	// On a lesson's own page, the lesson's name comes before the "#".
 	text = strings.ReplaceAll(unwrap(text), ".html#&", "&")
 	for _, fragment := range strings.FieldsFunc(text, func(r rune) bool { return r == '#' || r == '"' }) {
-		if homeworkPattern.MatchString(fragment) {
+		if homeworkPattern().MatchString(fragment) {
 			addresses = append(addresses, address(fragment))
 		}
 	}
@@ -181,15 +180,15 @@ func addressesIn(text string) (addresses []address) {
 }
 
 // answerHintPattern matches what might be a scenario, a rule, or the answer to an exercise, even if it's mangled.
-var answerHintPattern = regexp.MustCompile(`(?i)castaway[\s\p{Zs}]+[0-9]|txn[\s\p{Zs}]+\w|(?m:^)\W*choose\s` +
+var answerHintPattern = lazyRegexp(`(?i)castaway[\s\p{Zs}]+[0-9]|txn[\s\p{Zs}]+\w|(?m:^)\W*choose\s` +
 	`|rule[\s\p{Zs}]+(` + anyRuleName + `)|(` + anyRuleName + `)\s*[:=]|[<>=]=|\w > \w`)
 
 // typedAnswerPattern is stricter, so that it doesn't match a title or a heading such as "Castaway 2".
-var typedAnswerPattern = regexp.MustCompile(
+var typedAnswerPattern = lazyRegexp(
 	`(?m)(^|>)[ \t]*(castaway [0-9]+\n|txn\s+\S+\s+(if|then)\s|choose .*\nchoose |rule\s+(` + anyRuleName + `)\s+\S)`)
 
 // containsAnswer reports whether text appears to contain an answer to any kind of homework.
 func containsAnswer(text string) bool {
 	isAnswer := func(l foundLink) bool { return !slices.ContainsFunc(l, address.isBlankTask) }
-	return slices.ContainsFunc(findLinks(text), isAnswer) || typedAnswerPattern.MatchString(text)
+	return slices.ContainsFunc(findLinks(text), isAnswer) || typedAnswerPattern().MatchString(text)
 }

@@ -2,7 +2,6 @@ package grade
 
 import (
 	"fmt"
-	"regexp"
 	"strings"
 
 	"github.com/castaway-kv/castaway/raftsim/link"
@@ -33,18 +32,19 @@ type logsAnswer struct {
 
 var (
 	// logsSeedPattern is like seedPattern, but also matches the seeds that select the balanced generator.
-	logsSeedPattern = regexp.MustCompile(`^(` + logtable.BalancedPrefix + `?[0-9]{1,9})(?:$|[^[:alnum:]])`)
-	winnersPattern  = regexp.MustCompile(`^[0-9](?:\.[0-9])*$`)
-	safePattern     = regexp.MustCompile(`^[0-9](?:$|[^0-9])`)
+	logsSeedPattern = lazyRegexp(`^(` + logtable.BalancedPrefix + `?[0-9]{1,9})(?:$|[^[:alnum:]])`)
+	winnersPattern  = lazyRegexp(`^[0-9](?:\.[0-9])*$`)
+	safePattern     = lazyRegexp(`^[0-9](?:$|[^0-9])`)
 )
 
 func parseLogsAnswer(l address) logsAnswer {
-	match := logsSeedPattern.FindStringSubmatch(l.param("homework"))
-	if match == nil || !winnersPattern.MatchString(l.param("winners")) || !safePattern.MatchString(l.param("safe")) {
+	match := logsSeedPattern().FindStringSubmatch(l.param("homework"))
+	winners, safe := l.param("winners"), l.param("safe")
+	if match == nil || !winnersPattern().MatchString(winners) || !safePattern().MatchString(safe) {
 		return logsAnswer{}
 	}
 	seed, _ := logtable.ParseSeed(match[1]) // the pattern matches only valid seeds
-	return logsAnswer{seed, l.param("winners"), l.param("safe")[:1]}
+	return logsAnswer{seed, winners, safe[:1]}
 }
 
 // grade leaves different answers for the student's table to the teacher. If the best one counted, a student could hand

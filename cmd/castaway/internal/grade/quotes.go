@@ -30,7 +30,7 @@ func (t *table) enclosesRow(r row, c cell) bool {
 		return true
 	}
 	id := last[t.idColumn]
-	return strings.TrimSpace(id) != "" && !strings.ContainsAny(id, "(<>=/\"") && !answerHintPattern.MatchString(id)
+	return strings.TrimSpace(id) != "" && !strings.ContainsAny(id, "(<>=/\"") && !answerHintPattern().MatchString(id)
 }
 
 // splitUnquoted splits a line into cells. A separator before a space is prose, unless the headings are spaced too.

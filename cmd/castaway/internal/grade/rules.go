@@ -3,7 +3,6 @@ package grade
 import (
 	"errors"
 	"net/url"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -82,7 +81,7 @@ func findRuleAnswers(r *rule.Rule, s submission) (all attempts[ruleAnswer]) {
 	}
 
 	for _, d := range s.documents {
-		for _, m := range statementPattern.FindAllStringSubmatchIndex(d.text, -1) {
+		for _, m := range statementPattern().FindAllStringSubmatchIndex(d.text, -1) {
 			if strings.EqualFold(d.text[m[2]:m[3]], r.Name) {
 				all.add(statementReadings(d.text, m[0], m[1])...)
 			}
@@ -92,7 +91,7 @@ func findRuleAnswers(r *rule.Rule, s submission) (all attempts[ruleAnswer]) {
 }
 
 // encodedPattern matches a parameter as the page encodes it, without the punctuation of a sentence around the link.
-var encodedPattern = regexp.MustCompile(`^[\w%+*.-]*[[:alnum:]]`)
+var encodedPattern = lazyRegexp(`^[\w%+*.-]*[[:alnum:]]`)
 
 // linkedReadings returns the readings of a link's answer for one rule. Some programs decode characters such as ">" in
 // a link, so it's unclear whether those belong to the answer or follow it.
@@ -104,7 +103,7 @@ func linkedReadings(a address, name string) (readings []ruleAnswer) {
 
 	// Only the end of a link can have been cut off.
 	isLast := strings.HasSuffix(string(a), "="+value)
-	for _, encoded := range []string{value, strings.TrimRight(value, ".,;:!?>"), encodedPattern.FindString(value)} {
+	for _, encoded := range []string{value, strings.TrimRight(value, ".,;:!?>"), encodedPattern().FindString(value)} {
 		expression, err := url.QueryUnescape(encoded)
 		if err != nil {
 			expression = encoded
@@ -115,13 +114,13 @@ func linkedReadings(a address, name string) (readings []ruleAnswer) {
 }
 
 // statementPattern matches the start of a `rule` statement, which might be quoted in a reply or part of a list.
-var statementPattern = regexp.MustCompile(`(?i)rule[\t\p{Zs}]+(` + anyRuleName + `)\b:?`)
+var statementPattern = lazyRegexp(`(?i)rule[\t\p{Zs}]+(` + anyRuleName + `)\b:?`)
 
 var (
 	// commentPattern matches the start of a comment, but not "Answer #2", "C#", or a Markdown heading with "##".
-	commentPattern = regexp.MustCompile(`(^|[\s>])#\s*([^\s0-9#]|$)`)
+	commentPattern = lazyRegexp(`(^|[\s>])#\s*([^\s0-9#]|$)`)
 	// continuationPattern matches a line that seems to continue the expression above it.
-	continuationPattern = regexp.MustCompile(`(?i)^((and|or)\b|&&|\|\|)`)
+	continuationPattern = lazyRegexp(`(?i)^((and|or)\b|&&|\|\|)`)
 )
 
 // statementReadings returns the readings of the statement whose keyword and name are text[start:end]. Students and
@@ -130,14 +129,14 @@ func statementReadings(text string, start, end int) (readings []ruleAnswer) {
 	const maxLines, maxLineBytes = 8, 1000
 	before := text[max(0, start-maxLineBytes):start]
 	before = strings.TrimSpace(before[strings.LastIndexByte(before, '\n')+1:])
-	if commentPattern.MatchString(before) {
+	if commentPattern().MatchString(before) {
 		return nil
 	}
 
 	joined, rest, _ := strings.Cut(text[end:min(end+2*maxLineBytes, len(text))], "\n")
 	var following []string
 	for line := range strings.Lines(rest) {
-		if len(following) == maxLines-1 || statementPattern.MatchString(line) {
+		if len(following) == maxLines-1 || statementPattern().MatchString(line) {
 			break
 		}
 		if strings.HasPrefix(before, ">") { // a reply quotes every line
@@ -155,7 +154,7 @@ func statementReadings(text string, start, end int) (readings []ruleAnswer) {
 				expression:     e,
 				isStatement:    true,
 				mightBeDamaged: before != "" || !isASCII(e) || strings.Contains(e, ";"),
-				mightContinue:  continuationPattern.MatchString(next),
+				mightContinue:  continuationPattern().MatchString(next),
 			})
 		}
 		joined, _, _ = strings.Cut(joined, "#")

@@ -3,7 +3,6 @@ package grade
 import (
 	"errors"
 	"fmt"
-	"regexp"
 	"strings"
 
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
@@ -24,8 +23,8 @@ type run struct {
 }
 
 var (
-	sharedRunPattern = regexp.MustCompile(`^s(?:=|%3[dD])([0-9]+\.[\w-]*)`)
-	scenarioPattern  = regexp.MustCompile(`(?m)^[ \t]*castaway[ \t]+[0-9]+[ \t]*(#.*)?$`)
+	sharedRunPattern = lazyRegexp(`^s(?:=|%3[dD])([0-9]+\.[\w-]*)`)
+	scenarioPattern  = lazyRegexp(`(?m)^[ \t]*castaway[ \t]+[0-9]+[ \t]*(#.*)?$`)
 )
 
 // gradeRuns grades the links and scenarios in s and returns the best result.
@@ -34,7 +33,7 @@ func gradeRuns(s submission, maxGoals int, grade func(run) result) result {
 	for _, l := range s.links {
 		var readings []run
 		for _, a := range l {
-			if m := sharedRunPattern.FindStringSubmatch(string(a)); m != nil {
+			if m := sharedRunPattern().FindStringSubmatch(string(a)); m != nil {
 				readings = append(readings, run{shared: m[1]})
 			} else if a.lesson() != "" || a.has("moves") {
 				readings = append(readings, run{isFromLesson: true, address: a})
@@ -43,7 +42,7 @@ func gradeRuns(s submission, maxGoals int, grade func(run) result) result {
 		all.add(readings...)
 	}
 	for _, d := range s.documents {
-		if scenarioPattern.MatchString(d.text) {
+		if scenarioPattern().MatchString(d.text) {
 			all.add(run{file: d.name, text: strings.TrimSpace(d.text)})
 		}
 	}

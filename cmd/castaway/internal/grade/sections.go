@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io/fs"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -24,7 +23,7 @@ func sectionDoubt(path, id string) string {
 	}
 
 	authors := findAuthors(path, id)
-	if len(authors) == 0 || (len(authors) == 1 && !sectionName.MatchString(id)) {
+	if len(authors) == 0 || (len(authors) == 1 && !sectionName().MatchString(id)) {
 		return ""
 	}
 	return fmt.Sprintf("%s might hold several students (%s): if it's a section, grade it by itself, "+
@@ -46,7 +45,7 @@ func (c *class) checkSections() error {
 	return errors.New(doubts[0])
 }
 
-var sectionName = regexp.MustCompile(
+var sectionName = lazyRegexp(
 	`(?i)^(section|class|cohort|period|recitation|tutorial)[^\pL\pN]*(\pL|\pL?[0-9]+\pL?)$`)
 
 // findAuthors returns the first few names that could be those of different students with an answer below dir.
@@ -75,7 +74,7 @@ func findAuthors(dir, id string) (authors []string) {
 func authorOf(path, dir, id string) string {
 	var names []string
 	for dir = filepath.Clean(dir); filepath.Clean(path) != dir; path = filepath.Dir(path) {
-		name := copySuffix.ReplaceAllString(idKey(fileIDs([]string{path})[0]), "")
+		name := copySuffix().ReplaceAllString(idKey(fileIDs([]string{path})[0]), "")
 		if !describesAttempt(name, idKey(id)) {
 			names = append(names, name)
 		}
@@ -86,9 +85,9 @@ func authorOf(path, dir, id string) string {
 
 var (
 	// copySuffix is what browsers and file managers add to the name of a second download.
-	copySuffix = regexp.MustCompile(` ?\([0-9]+\)$|[ -]+copy( [0-9]+)?$`)
+	copySuffix = lazyRegexp(` ?\([0-9]+\)$|[ -]+copy( [0-9]+)?$`)
 	// nameWord matches the words and numbers in a file's name, except for numbers that are too short to be an ID.
-	nameWord = regexp.MustCompile(`\pL+|[0-9]{3,}`)
+	nameWord = lazyRegexp(`\pL+|[0-9]{3,}`)
 )
 
 // attemptWords are the usual words in the names of a student's own files.
@@ -104,8 +103,8 @@ func describesAttempt(name, id string) bool {
 		return true
 	}
 
-	own := nameWord.FindAllString(id, -1)
-	words := nameWord.FindAllString(name, -1)
+	own := nameWord().FindAllString(id, -1)
+	words := nameWord().FindAllString(name, -1)
 	return len(words) > 0 && !slices.ContainsFunc(words, func(w string) bool {
 		return !slices.Contains(own, w) && !slices.Contains(attemptWords, w)
 	})

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"iter"
-	"regexp"
 	"slices"
 	"strings"
 )
@@ -20,11 +19,11 @@ type sheet struct {
 const separators = ",;\t|"
 
 // separatorLine is the first line with which a file can tell Excel its separator.
-var separatorLine = regexp.MustCompile(`(?i)^"?sep=([^\n"])"?[,;\t]*\n`)
+var separatorLine = lazyRegexp(`(?i)^"?sep=([^\n"])"?[,;\t]*\n`)
 
 // possibleSheets returns the ways in which text could be split into cells.
 func possibleSheets(text string) (sheets []sheet) {
-	if m := separatorLine.FindStringSubmatch(text); m != nil {
+	if m := separatorLine().FindStringSubmatch(text); m != nil {
 		return []sheet{{text[len(m[0])-1:], []rune(m[1])[0]}} // keeping the newline keeps the line numbers
 	}
 	for _, separator := range separators {

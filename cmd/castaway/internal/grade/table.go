@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -86,7 +85,7 @@ func parseTable(source string, flags columnFlags) (*table, error) {
 	}
 	if !l.isChosen {
 		for detail, pattern := range detailHeadings {
-			t.personColumns[detail] = l.header.columnsMatching(pattern)
+			t.personColumns[detail] = l.header.columnsMatching(pattern())
 		}
 	}
 
@@ -117,7 +116,7 @@ func parseTable(source string, flags columnFlags) (*table, error) {
 
 func (r row) mightHoldAnswer() bool {
 	return slices.ContainsFunc(r.cells, func(c cell) bool {
-		return strings.Contains(c.text, "://") || len(findLinks(c.text)) > 0 || answerHintPattern.MatchString(c.text)
+		return strings.Contains(c.text, "://") || len(findLinks(c.text)) > 0 || answerHintPattern().MatchString(c.text)
 	})
 }
 
@@ -142,7 +141,7 @@ func (t *table) addRows(rows []row) error {
 	for _, r := range rows {
 		id := t.id(r)
 		couldBeID := id != "" && (idsHaveSpaces || !strings.Contains(id, " "))
-		isRuler := !slices.ContainsFunc(r.cells, func(c cell) bool { return alphanumeric.MatchString(c.text) })
+		isRuler := !slices.ContainsFunc(r.cells, func(c cell) bool { return alphanumeric().MatchString(c.text) })
 		isRemark := isRuler || (len(r.cells) == 1 && !couldBeID)
 		switch {
 		case slices.Equal(r.cells, t.header.cells): // two exports were concatenated
@@ -159,18 +158,18 @@ func (t *table) addRows(rows []row) error {
 }
 
 var (
-	alphanumeric = regexp.MustCompile(`[\pL\pN]`)
+	alphanumeric = lazyRegexp(`[\pL\pN]`)
 	// roundedNumber is what a spreadsheet makes of a long numeric ID.
-	roundedNumber = regexp.MustCompile(`^[0-9][.,][0-9]+E\+[0-9]+$`)
+	roundedNumber = lazyRegexp(`^[0-9][.,][0-9]+E\+[0-9]+$`)
 	// swallowedRow is a later line of a cell that has a tab between two words.
-	swallowedRow = regexp.MustCompile(`\n[^\n]*\S\t`)
-	timestamp    = regexp.MustCompile(`[0-9]:[0-9]{2}|^[0-9]{1,4}[./-][0-9]{1,2}[./-][0-9]{2,4}$`)
+	swallowedRow = lazyRegexp(`\n[^\n]*\S\t`)
+	timestamp    = lazyRegexp(`[0-9]:[0-9]{2}|^[0-9]{1,4}[./-][0-9]{1,2}[./-][0-9]{2,4}$`)
 )
 
 // checkRow returns an error if r can't be attributed to a student.
 func (t *table) checkRow(r row) error {
 	id := t.id(r)
-	hasSwallowedRow := slices.ContainsFunc(r.cells, func(c cell) bool { return swallowedRow.MatchString(c.text) })
+	hasSwallowedRow := slices.ContainsFunc(r.cells, func(c cell) bool { return swallowedRow().MatchString(c.text) })
 	skipsColumns := len(t.teacherColumns)+len(t.answerColumns) > 0
 	switch {
 	case id == "":
@@ -181,7 +180,7 @@ func (t *table) checkRow(r row) error {
 			t.describeIDColumn())
 	case t.repeatsHeadings(r):
 		return errors.New("a second table with other columns starts here: save it as its own file")
-	case roundedNumber.MatchString(id):
+	case roundedNumber().MatchString(id):
 		return fmt.Errorf("a spreadsheet has rounded the ID to %s: format the column as text and export it again", id)
 	case t.separator == '\t' && hasSwallowedRow:
 		// Some programs quote the cells of TSV and some don't, so one student's quote could swallow the next rows.
@@ -233,7 +232,7 @@ func (t *table) checkIDColumn() error {
 	seen := map[string]bool{}
 	for _, r := range t.students {
 		id := t.id(r)
-		if t.idKind() != identifier && timestamp.MatchString(id) {
+		if t.idKind() != identifier && timestamp().MatchString(id) {
 			return t.askForColumn(t.describeIDColumn() + " contains times instead of IDs")
 		}
 
@@ -258,7 +257,7 @@ func (t *table) holdsRowNumbers() bool {
 
 	// Deleted responses leave gaps and the rows might be sorted, but no number repeats and none is large.
 	maxDeleted := 50
-	if slices.ContainsFunc(t.students[0].cells, func(c cell) bool { return timestamp.MatchString(c.text) }) {
+	if slices.ContainsFunc(t.students[0].cells, func(c cell) bool { return timestamp().MatchString(c.text) }) {
 		maxDeleted = 1000 // a form keeps counting from one year to the next
 	}
 	seen := map[int]bool{}

@@ -4,7 +4,6 @@ import (
 	"encoding/base64"
 	"encoding/hex"
 	"html"
-	"regexp"
 	"strings"
 )
 
@@ -18,8 +17,8 @@ func unwrap(word string) string {
 		before := word
 		word = html.UnescapeString(word)
 		word = decodeRedirect(word)
-		word = proofpointV2.ReplaceAllStringFunc(word, decodeProofpointV2)
-		word = proofpointV3.ReplaceAllStringFunc(word, decodeProofpointV3)
+		word = proofpointV2().ReplaceAllStringFunc(word, decodeProofpointV2)
+		word = proofpointV3().ReplaceAllStringFunc(word, decodeProofpointV3)
 		if word == before {
 			break
 		}
@@ -29,27 +28,27 @@ func unwrap(word string) string {
 
 // redirectPattern matches the rest of a parameter from the point where it turns out to be a percent-encoded link.
 // Outlook's Safe Links, Google, and most other filters pass the link this way.
-var redirectPattern = regexp.MustCompile(`(?i)(https?%(25)*3A|%(25)*23|%(25)*26(homework|winners)%)[^&#"<>]*`)
+var redirectPattern = lazyRegexp(`(?i)(https?%(25)*3A|%(25)*23|%(25)*26(homework|winners)%)[^&#"<>]*`)
 
 func decodeRedirect(word string) string {
-	return redirectPattern.ReplaceAllStringFunc(word, decodePercents)
+	return redirectPattern().ReplaceAllStringFunc(word, decodePercents)
 }
 
-var percentPattern = regexp.MustCompile(`%[[:xdigit:]]{2}`)
+var percentPattern = lazyRegexp(`%[[:xdigit:]]{2}`)
 
 // decodePercents is like url.PathUnescape, but tolerates a link that was cut off in the middle of an escape.
 func decodePercents(text string) string {
-	return percentPattern.ReplaceAllStringFunc(text, func(escape string) string {
+	return percentPattern().ReplaceAllStringFunc(text, func(escape string) string {
 		decoded, _ := hex.DecodeString(escape[1:]) // the pattern matches only valid digits
 		return string(decoded)
 	})
 }
 
 var (
-	proofpointV2 = regexp.MustCompile(`/v2/url\?u=[\w.*+-]+`)
-	proofpointV3 = regexp.MustCompile(`/v3/__([^\s<>"]+?)__;([\w-]*)=*!`)
+	proofpointV2 = lazyRegexp(`/v2/url\?u=[\w.*+-]+`)
+	proofpointV3 = lazyRegexp(`/v3/__([^\s<>"]+?)__;([\w-]*)=*!`)
 	// v3Placeholder stands for one character, or for as many as its last character encodes.
-	v3Placeholder = regexp.MustCompile(`\*(\*[\w-])?`)
+	v3Placeholder = lazyRegexp(`\*(\*[\w-])?`)
 )
 
 // decodeProofpointV2 decodes percent-encoding in which "-" replaces "%" and "_" replaces "/".
@@ -61,10 +60,10 @@ func decodeProofpointV2(wrapped string) string {
 // decodeProofpointV3 restores the characters, such as "#", that were moved from the link to a base64 list after it.
 func decodeProofpointV3(wrapped string) string {
 	const runLengths = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_" // A is 2
-	m := proofpointV3.FindStringSubmatch(wrapped)
+	m := proofpointV3().FindStringSubmatch(wrapped)
 	moved, _ := base64.RawURLEncoding.DecodeString(m[2]) // a damaged list leaves a damaged link
 
-	restored := v3Placeholder.ReplaceAllStringFunc(m[1], func(placeholder string) string {
+	restored := v3Placeholder().ReplaceAllStringFunc(m[1], func(placeholder string) string {
 		n := 1
 		if len(placeholder) > 1 {
 			n = 2 + strings.IndexByte(runLengths, placeholder[2])
