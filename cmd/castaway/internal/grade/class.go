@@ -33,6 +33,8 @@ type part struct {
 	place string
 	// person has the row's names and email address, if the table has columns for them.
 	person map[personDetail]string
+	// idScope is the path of the part's table, if the same ID could mean somebody else in another one.
+	idScope string
 	// doubt says why the part might contain somebody else's work.
 	doubt string
 	// read is called for one student at a time, which bounds memory. Its error ends the command.
@@ -173,6 +175,10 @@ func (s *student) doubt() string {
 	for _, p := range s.parts {
 		if p.doubt != "" {
 			return p.doubt
+		}
+		if p.idScope != s.parts[0].idScope {
+			return "this ID might mean different students in different tables: " +
+				"grade each table by itself, or confirm the column with --id-column"
 		}
 		for detail, value := range p.person {
 			if other, ok := known[detail]; ok && other != value {

@@ -44,7 +44,11 @@ func (c *class) addTable(path string, flags columnFlags, isOneOfSeveral bool) er
 		suffix = " of " + path
 	}
 	for _, r := range t.students {
-		c.add(t.id(r), t.part(r, fmt.Sprintf("line %d%s", r.line, suffix)))
+		p := t.part(r, fmt.Sprintf("line %d%s", r.line, suffix))
+		if t.isLocalID(t.id(r)) {
+			p.idScope = path
+		}
+		c.add(t.id(r), p)
 	}
 	c.notes = append(c.notes, fmt.Sprintf("The IDs are from %s%s.", t.describeIDColumn(), suffix))
 	for _, column := range t.teacherColumns {
@@ -235,16 +239,26 @@ func (t *table) checkIDColumn() error {
 		if t.idKind() != identifier && timestamp().MatchString(id) {
 			return t.askForColumn(t.describeIDColumn() + " contains times instead of IDs")
 		}
-
-		// Students can share a name, and Microsoft Forms gives everybody the email address "anonymous".
-		isUnique := t.idKind() == identifier || t.idKind() == otherHeading || strings.Contains(id, "@")
-		if seen[idKey(id)] && !isUnique {
+		if seen[idKey(id)] && t.mightBeShared(id) {
 			return t.askForColumn(fmt.Sprintf("%s occurs twice in %s and might be two students",
 				syntax.Quote(id), t.describeIDColumn()))
 		}
 		seen[idKey(id)] = true
 	}
 	return nil
+}
+
+// mightBeShared reports whether two students could have the same ID. They can share a name, and Microsoft Forms gives
+// everybody the email address "anonymous".
+func (t *table) mightBeShared(id string) bool {
+	return (t.idKind() == personName || t.idKind() == emailAddress) && !strings.Contains(id, "@")
+}
+
+// isLocalID reports whether an ID could mean another student in another table, as a position in a class list does.
+func (t *table) isLocalID(id string) bool {
+	const maxPosition = 999
+	n, err := strconv.Atoi(id)
+	return !t.isChosen && (t.mightBeShared(id) || (err == nil && n <= maxPosition))
 }
 
 // holdsRowNumbers reports whether the ID column counts the responses, as "ID" does in Microsoft Forms, while another

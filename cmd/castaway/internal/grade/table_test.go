@@ -185,6 +185,14 @@ func TestSeveralTables(t *testing.T) {
 	b := writeFile(t, "b.csv", expand("Link;Username\nLOSE;ben\nLOSE;anna"))
 	checkVerdicts(t, mustGrade(t, "2", a, b), "anna yes", "ben no")
 
+	// Two sections can each have an Anna Li, or a student number 1.
+	for heading, id := range map[string]string{"Name": "Anna Li", "Student number": "1"} {
+		a = writeFile(t, "a.csv", heading+",Link\n"+id+","+winningLink)
+		b = writeFile(t, "b.csv", heading+",Link\n"+id+","+losingLink)
+		checkVerdicts(t, mustGrade(t, "2", a, b), id+" review")
+		checkVerdicts(t, mustGrade(t, "2", "--id-column", heading, a, b), id+" yes")
+	}
+
 	// Neither a typed answer nor the task's own link stands out in the text of a whole table.
 	for _, c := range []struct{ lesson, answer, want string }{
 		{"rules:quorum", "rule quorum votes > members / 2", "yes"},
