@@ -177,6 +177,7 @@ func TestWrappedAndNumberedRules(t *testing.T) {
 		{"Answer #2: " + start + " or " + tie, allReached},
 		{"## " + start + " or " + tie, allReached},
 		{start + "\nor " + tie + " I think", needsReview},
+		{start + " or " + tie + "\nor my.vote == none", needsReview},
 		{start + "\nThanks,\nAnna", notAllReached},
 		{start + "\nor true", notAllReached},
 		{start + " # not " + start + " or " + tie, notAllReached},

@@ -165,6 +165,10 @@ func statementReadings(text string, start, end int) (readings []ruleAnswer) {
 }
 
 func (a rulesAssignment) gradeAnswer(r *rule.Rule, answer ruleAnswer) result {
+	if answer.mightContinue {
+		return damaged("the answer seems to continue on the next line, but that part can't be read")
+	}
+
 	var graded result
 	if statement, err := answer.statement(r); err != nil {
 		graded = result{isMalformed: true, reason: err.Error()}
@@ -172,7 +176,7 @@ func (a rulesAssignment) gradeAnswer(r *rule.Rule, answer ruleAnswer) result {
 		graded = a.check(statement)
 	}
 
-	if (graded.isMalformed && answer.mightBeDamaged) || (graded.goals == 0 && answer.mightContinue) {
+	if graded.isMalformed && answer.mightBeDamaged {
 		return damaged(graded.reason + " (the answer might be damaged or incomplete)")
 	}
 	return graded
