@@ -83,7 +83,7 @@ func init() {
 	for name, s := range map[string]subject{
 		"failure": {
 			aims: true, options: pause, fails: true, test: lockedCounter(false, fail),
-			want: []string{`an increment is lost\n *` + unfencedWrite, "What happened"},
+			want: []string{`an increment is lost\n *` + unfencedWrite, `fault +c\d is suspended`, "What happened"},
 		},
 		"panic": {
 			aims: true, options: pause, fails: true, want: []string{unfencedWrite},

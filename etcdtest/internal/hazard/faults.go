@@ -3,6 +3,7 @@ package hazard
 import (
 	"regexp"
 	"slices"
+	"time"
 
 	"github.com/castaway-kv/castaway/etcdtest/internal/steps"
 )
@@ -24,20 +25,26 @@ func (h *history) faultBehind(subject *client, cited []citation) moment {
 		conflict = cited[i].at
 	}
 
-	latest := never
+	// The latest fault can take several steps in quick succession, of which the first describes it best.
+	const maxFaultSetup = 10 * time.Millisecond
+	firstStep, lastStep := never, never
 	for _, m := range h.faults {
 		f := h.faultAt(m)
 		isTarget := func(c citation) bool { return c.call != nil && c.call.Request == f.Target }
 		hasHit := slices.Contains(f.Victims, subject.name) || slices.ContainsFunc(cited, isTarget)
-		// One fault can take several steps in the same instant, of which the first describes it best.
-		if m < conflict && hasHit && (latest == never || h.between(latest, m) > 0) {
-			latest = m
+		if m >= conflict || !hasHit {
+			continue
 		}
+
+		if firstStep == never || h.between(firstStep, m) > maxFaultSetup {
+			firstStep = m
+		}
+		lastStep = m
 	}
-	if subject.hasResponseBetween(latest, cited[0].at) { // the client had recovered before any of this began
+	if subject.hasResponseBetween(lastStep, cited[0].at) { // the client had recovered before any of this began
 		return never
 	}
-	return latest
+	return firstStep
 }
 
 // hasResponseBetween reports whether a request that the client sent after one moment succeeded before another, or
@@ -48,7 +55,9 @@ func (x *client) hasResponseBetween(from, to moment) bool {
 			return true
 		}
 	}
-	return slices.ContainsFunc(x.callsAfter(from), func(c *call) bool { return c.hasSucceeded() && c.returned < to })
+	return slices.ContainsFunc(x.callsAfter(from), func(c *call) bool {
+		return c.hasSucceeded() && c.response != nil && c.returned < to // opening a stream needs no response
+	})
 }
 
 // callSite matches the list of lines in the description of an aimed fault, which is too long for a table.

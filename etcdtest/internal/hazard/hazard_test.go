@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/castaway-kv/castaway/etcdtest/internal/hazard"
 	"github.com/castaway-kv/castaway/etcdtest/internal/steps"
@@ -68,8 +69,10 @@ func enqueueTwice(w *world, values ...string) {
 
 // putWithExpiredLease tries to register c1 every five seconds.
 func putWithExpiredLease(w *world, attempts int) {
-	w.grant(1)
 	w.fault("c1 is suspended for 15s", "c1")
+	w.grant(1)
+	w.fault("c1 is partitioned", "c1")
+	w.Begin(steps.Origin{Client: "c1"}, "LeaseKeepAlive").Open()
 	w.expire()
 	for range attempts {
 		w.sleep(5)
@@ -158,6 +161,7 @@ var hazardous = map[string]func(*world){
 		for i := range 10 {
 			w.sleep(1)
 			w.fault(fmt.Sprint("c1 is suspended for time ", i+1), "c1")
+			w.now += time.Microsecond
 			w.fault("c1 is partitioned", "c1")
 		}
 		w.do(at(2, 12), put("n", "1"))
