@@ -8,6 +8,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/castaway-kv/castaway/internal/text/escape"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/queue"
 	"github.com/castaway-kv/castaway/linearize"
@@ -30,11 +31,12 @@ func newLabel(alternatives ...string) Label {
 	return Label{fitting(maxLabelLength, alternatives...)[0], fitting(maxShortLabelLength, alternatives...)[0]}
 }
 
-// fitting returns the alternatives that have 1 to maxLength characters, as valid UTF-8.
+// fitting returns the alternatives that have 1 to maxLength characters once their control characters
+// are escaped.
 func fitting(maxLength int, alternatives ...string) (list []string) {
 	for _, text := range alternatives {
-		if text != "" && utf8.RuneCountInString(text) <= maxLength {
-			list = append(list, strings.ToValidUTF8(text, "�"))
+		if text = escape.Line(text); text != "" && utf8.RuneCountInString(text) <= maxLength {
+			list = append(list, text)
 		}
 	}
 	return list
@@ -105,6 +107,14 @@ func formatValue(value string) string {
 	return value
 }
 
+// formatSpan returns a single key as it was typed, and a range as etcdctl's arguments.
+func formatSpan(s kv.Span) string {
+	if s.End == "" {
+		return formatValue(s.Key)
+	}
+	return s.String()
+}
+
 // RequestLabels returns labels for r on a client's card, longest first, such as "write lunch = pizza", "write pizza"
 // and "write". The last one is short.
 func RequestLabels(r kv.Request) []string {
@@ -119,9 +129,9 @@ func requestAlternatives(r kv.Request) []string {
 		}
 		return []string{"write " + formatPair(r.Key, r.Value), "write " + formatValue(r.Value), "write"}
 	case kv.RangeRequest:
-		return []string{"read " + r.Span.String(), "read"}
+		return []string{"read " + formatSpan(r.Span), "read"}
 	case kv.DeleteRangeRequest:
-		return []string{"delete " + r.Span.String(), "delete"}
+		return []string{"delete " + formatSpan(r.Span), "delete"}
 	case kv.TxnRequest:
 		return txnAlternatives(r)
 	case kv.CompactRequest:

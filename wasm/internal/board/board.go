@@ -10,11 +10,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strconv"
 	"strings"
 	"sync"
 	"unicode/utf8"
 
+	"github.com/castaway-kv/castaway/internal/text/escape"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/figure"
 	"github.com/castaway-kv/castaway/wasm/internal/ctl"
@@ -120,22 +120,20 @@ const (
 )
 
 // display returns a key or value as one line of about limit characters at most. Text that would be invisible or
-// ambiguous is quoted, with Go's escapes.
+// ambiguous is quoted, with escapes for its control characters.
 func display(text string, limit int) string {
 	shown := fmt.Sprintf("%.*s", limit, text)
 	clipped := shown != text
 
-	unprintable := func(r rune) bool { return r == utf8.RuneError || !strconv.IsPrint(r) }
 	hasOuterSpace := strings.HasPrefix(shown, " ") || (!clipped && strings.HasSuffix(shown, " "))
-	if shown == "" || hasOuterSpace || strings.ContainsFunc(shown, unprintable) {
-		// Escapes make the text longer.
-		// The two quotation marks don't count.
-		for utf8.RuneCountInString(strconv.Quote(shown)) > limit+2 && utf8.RuneCountInString(shown) > 1 {
+	if shown == "" || hasOuterSpace || escape.Line(shown) != shown {
+		// Escapes make the text longer. The two quotation marks don't count.
+		for utf8.RuneCountInString(escape.Line(shown)) > limit && utf8.RuneCountInString(shown) > 1 {
 			_, size := utf8.DecodeLastRuneInString(shown)
 			shown = shown[:len(shown)-size]
 			clipped = true
 		}
-		shown = strconv.Quote(shown)
+		shown = `"` + escape.Line(shown) + `"`
 	}
 
 	if clipped {
