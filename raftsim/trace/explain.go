@@ -2,6 +2,7 @@ package trace
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -12,7 +13,12 @@ import (
 // FailedCompares returns the comparisons that made a transaction fail, with the values that store had at the time.
 // It skips comparisons at compacted revisions.
 func FailedCompares(store *mvcc.Store, txn kv.TxnRequest, response kv.TxnResponse) []kv.Finding {
-	// If the else branch wrote, the comparisons saw the revision before that of the response.
+	return slices.DeleteFunc(Findings(store, txn, response), func(f kv.Finding) bool { return !f.Failed })
+}
+
+// Findings is like [FailedCompares], but also returns the comparisons that held.
+func Findings(store *mvcc.Store, txn kv.TxnRequest, response kv.TxnResponse) []kv.Finding {
+	// If the transaction wrote, the comparisons saw the revision before that of the response.
 	before := response.Revision
 	if kv.Wrote(response) {
 		before--
@@ -23,9 +29,8 @@ func FailedCompares(store *mvcc.Store, txn kv.TxnRequest, response kv.TxnRespons
 
 	var list []kv.Finding
 	for _, c := range txn.Compare {
-		r, err := store.Range(kv.RangeRequest{Span: c.Span(), Revision: before})
-		if f := c.Explain(r.KVs); err == nil && f.Failed {
-			list = append(list, f)
+		if r, err := store.Range(kv.RangeRequest{Span: c.Span(), Revision: before}); err == nil {
+			list = append(list, c.Explain(r.KVs))
 		}
 	}
 	return list

@@ -3,6 +3,7 @@ package raftplay
 import (
 	"errors"
 	"fmt"
+	"reflect"
 	"slices"
 	"strings"
 
@@ -69,7 +70,7 @@ func (r *Recorder) drawRequest(i int) Request {
 
 	// If two clients read at once and get different values, both reads are marked.
 	read := r.world.Record().Op(r.harm.Read)
-	isSameRequest := HasSucceeded(&op) && op.Called == read.Called && request.Text == formatRequest(&read)
+	isSameRequest := HasSucceeded(&op) && op.Called == read.Called && reflect.DeepEqual(op.Request, read.Request)
 	if isSameRequest || i == r.harm.Earlier {
 		request.Tone = ToneHarm
 	}
@@ -105,7 +106,7 @@ func formatRequest(op *record.Op) string {
 	}
 
 	pair := formatPair(key, value)
-	isSideDish := key != LunchKey && pair == value // without its key, it would seem to replace the lunch
+	isSideDish := key != LunchKey && standsAlone(value) // without its key, it would seem to replace the lunch
 	if isSideDish {
 		return "add " + pair
 	}
@@ -189,7 +190,12 @@ func Contrast(earlier, read *record.Op) string {
 		return ""
 	}
 
-	quote := func(value string) string { return "“" + strings.Trim(formatPair(key, value), "“”") + "”" }
+	quote := func(value string) string {
+		if standsAlone(value) {
+			return "“" + shorten(value) + "”"
+		}
+		return "“" + formatPair(key, value) + "”"
+	}
 	told := quote(other)
 	if wasWrite {
 		told = "OK for " + told

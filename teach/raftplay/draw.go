@@ -3,9 +3,9 @@ package raftplay
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 	"unicode"
+	"unicode/utf8"
 
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
@@ -150,7 +150,7 @@ func (r *Recorder) remarks(v *raftsim.MemberView) (notes []string) {
 func (r *Recorder) drawLog(v *raftsim.MemberView, indexes []uint64) (log []Entry) {
 	for _, index := range indexes {
 		e, ok := r.world.Inspector().Entry(v.ID, raft.Index(index))
-		if !ok || e.Index > v.Last.Index {
+		if !ok {
 			continue
 		}
 
@@ -169,13 +169,14 @@ func (r *Recorder) drawLog(v *raftsim.MemberView, indexes []uint64) (log []Entry
 	return log
 }
 
-// knownCommit returns the commitIndex to draw for a member. It saves that of a running member in r.commits, and returns
-// the saved one for a stopped member, so that a crash does not seem to undo a commit.
+// knownCommit returns the commitIndex to draw for a member, so that a crash does not seem to undo a commit.
 func (r *Recorder) knownCommit(v *raftsim.MemberView) raft.Index {
 	if v.Up {
-		r.commits[v.ID] = v.Commit
+		return v.Commit
+	} else if r.before[v.ID].Up { // it has crashed in this step
+		return r.before[v.ID].Commit
 	}
-	return r.commits[v.ID]
+	return r.CommitAtCrash(v.ID)
 }
 
 // FormatEntry returns what an entry does, such as "sushi".
@@ -203,20 +204,30 @@ func formatEntries(entries []raft.Entry) string {
 		return fmt.Sprintf("#%d %s", first.Index, FormatEntry(first))
 	}
 	// "y = 2 + y = 3" would read as a sum.
-	if both := FormatEntry(first) + " + " + FormatEntry(last); len(entries) == 2 && !strings.Contains(both, "=") {
-		return fmt.Sprintf("#%d %s", first.Index, both)
+	isWord := func(e *raft.Entry) bool {
+		put, _ := state.Put(e)
+		return e.Kind != raft.Normal || standsAlone(put.Value)
+	}
+	if len(entries) == 2 && isWord(first) && isWord(last) {
+		return fmt.Sprintf("#%d %s + %s", first.Index, FormatEntry(first), FormatEntry(last))
 	}
 	return fmt.Sprintf("#%d to #%d", first.Index, last.Index)
 }
 
-// formatPair returns a value that begins with a letter alone ("sushi"), and any other with its key ("x = 1"). An empty
+// formatPair returns a word alone ("sushi"), and any other with its key ("x = 1"). An empty
 // value stands for a missing key ("no lunch").
 func formatPair(key, value string) string {
 	switch {
 	case value == "":
 		return "no " + Quote(key)
-	case unicode.IsLetter(rune(value[0])):
+	case standsAlone(value):
 		return Quote(value)
 	}
 	return Quote(key) + " = " + Quote(value)
+}
+
+// standsAlone reports whether a value makes sense without its key, unlike a number.
+func standsAlone(value string) bool {
+	first, _ := utf8.DecodeRuneInString(value)
+	return value != "" && (unicode.IsLetter(first) || first > unicode.MaxASCII)
 }

@@ -35,7 +35,7 @@ func (r *Recorder) Narration(isAtRest bool) (notes []Note, outcome string) {
 	// The turn may continue, so the original must not keep the closing sentences.
 	if isAtRest {
 		r = r.Clone(r.world)
-		r.conclude(atRest)
+		r.conclude(isAtRest)
 	} else if len(r.repeaters) > 0 { // an endless election might never come to rest
 		r = r.Clone(r.world)
 		r.describeLostElections()
@@ -57,7 +57,7 @@ func (r *Recorder) LostLock(client string) bool {
 func (r *Recorder) Leases() map[kv.LeaseID]string { return r.leases }
 
 // CommitAtCrash returns the commitIndex that a member had when it last crashed.
-func (r *Recorder) CommitAtCrash(id raft.ID) raft.Index { return r.commits[id] }
+func (r *Recorder) CommitAtCrash(id raft.ID) raft.Index { return r.beforeCrash[id].Commit }
 
 // Picture returns the members as they are now, without their logs, and the partitions between them. It omits a member
 // that was removed and has stopped for good.

@@ -37,9 +37,8 @@ type narrator struct {
 	before      memberViews
 	logs        map[raft.ID][]raft.Entry
 	actionsDone int
-	// lostVotes and lostCommits hold the vote and the commitIndex that each member had when it crashed.
-	lostVotes   map[raft.ID]raft.ID
-	lostCommits map[raft.ID]raft.Index
+	// beforeCrash holds the state that each member had when it last stopped.
+	beforeCrash memberViews
 	// said holds the facts that every heartbeat would report again, and saidOfElection those that every attempt of a
 	// hopeless candidate would.
 	said, saidOfElection factSet
@@ -105,8 +104,7 @@ func newNarrator(w *raftsim.World) narrator {
 		rules:          new(w.Config().Rules.Raft),
 		before:         memberViews{},
 		logs:           map[raft.ID][]raft.Entry{},
-		lostVotes:      map[raft.ID]raft.ID{},
-		lostCommits:    map[raft.ID]raft.Index{},
+		beforeCrash:    memberViews{},
 		said:           factSet{},
 		saidOfElection: factSet{},
 		refusals:       map[[2]raft.ID]string{},
@@ -124,8 +122,7 @@ func newNarrator(w *raftsim.World) narrator {
 func (n narrator) clone() narrator {
 	n.before = maps.Clone(n.before)
 	n.logs = maps.Clone(n.logs)
-	n.lostVotes = maps.Clone(n.lostVotes)
-	n.lostCommits = maps.Clone(n.lostCommits)
+	n.beforeCrash = maps.Clone(n.beforeCrash)
 	n.said = maps.Clone(n.said)
 	n.saidOfElection = maps.Clone(n.saidOfElection)
 	n.refusals = maps.Clone(n.refusals)
@@ -164,15 +161,9 @@ func (r *Recorder) narrateStep() {
 
 	// Commits come after the changes of the log, because a follower stores an entry before it commits it.
 	id := r.world.Inspector().LastStepped()
-	if id == 0 {
-		return
-	}
 	isApplied := func(e trace.Event) bool { return e.Kind == trace.EntryApplied }
-	if r.Shows(Commits) && !r.Shows(Indexes) && !r.IsBusy && slices.ContainsFunc(events, isApplied) {
+	if id != 0 && r.Shows(Commits) && !r.Shows(Indexes) && !r.IsBusy && slices.ContainsFunc(events, isApplied) {
 		r.describeCommittedEntries(new(r.state(id)))
-	}
-	if r.hasSavedWaitingWrite(id) {
-		r.lastProgress = r.world.Now() // the write has one more copy, so the cluster was not at rest before
 	}
 }
 
@@ -183,27 +174,21 @@ var logChanges = []trace.Kind{trace.DiskWritten, trace.MemberCrashed, trace.Memb
 func (r *Recorder) rememberState() {
 	r.actionsDone = r.world.Driver().ActionsDone()
 
-	// Most steps change only the member that has handled an input. Reading only its state saves time.
+	// Most steps change only the member that has handled an input, and reading only its state saves time. A landmark
+	// such as a crash may change any member.
+	isLandmark := func(e trace.Event) bool { return e.Client == "" && e.IsLandmark() }
 	id := r.world.Inspector().LastStepped()
 	isRunning := id != 0 && r.world.Replica(id) != nil
-	if isRunning && !hasMemberLandmark(r.world.Events()) {
+	if isRunning && !slices.ContainsFunc(r.world.Events(), isLandmark) {
 		r.before[id] = raftsim.MemberView{State: r.state(id), Up: true}
 		return
 	}
 	for _, id := range r.world.MemberIDs() {
+		if r.before[id].Up && r.world.Replica(id) == nil {
+			r.beforeCrash[id] = r.before[id]
+		}
 		r.before[id] = r.world.Member(id)
 	}
-}
-
-// hasMemberLandmark reports whether one of the events is a landmark (see [trace.Event.IsLandmark]) that is not about a
-// client. Such an event, for example a crash, may change any member.
-func hasMemberLandmark(events []trace.Event) bool {
-	for i := range events {
-		if events[i].Client == "" && events[i].IsLandmark() {
-			return true
-		}
-	}
-	return false
 }
 
 // state returns the Raft state of a member after this step.
@@ -241,11 +226,20 @@ func (r *Recorder) describe(e *trace.Event) {
 		r.describeDiskFailure(e)
 	case trace.ActionDone:
 		r.describeAction(e)
+	case trace.LinkFlapped: // the first of these events stands for the action
+		if r.said.isNews("flap", e.Action) || r.isInTitle() {
+			r.describeAction(e)
+		}
 	case trace.PropertyViolated:
 		r.describeViolation()
 	case trace.LockClaimed, trace.LockReleased: // only workloads report these
 	case trace.MemberRemoved:
 		r.addAbout(e.Member, "stops for good: it is no longer a member", "stop for good: they are no longer members")
+	case trace.DiskSynced:
+		isOwn := func(x waitingRequest) bool { return x.leader == e.Member && !x.isCommitted }
+		if slices.ContainsFunc(r.waiting, isOwn) {
+			r.lastProgress = e.Time // a write has one more copy, so the cluster was not at rest before
+		}
 	case trace.ClientResumed:
 		r.lastProgress = e.Time
 	default:
@@ -276,7 +270,7 @@ func (r *Recorder) addFallback(text string) {
 // describeMessage handles an event in which a Raft message is sent, delivered or dropped. e.Member is the sender, and
 // e.Peer the receiver. Most of its sentences explain how the receiver reacts to a delivery.
 func (r *Recorder) describeMessage(e *trace.Event) {
-	r.releaseUnsent(func(a *announcement) bool { return a.isSentIn(e) })
+	r.releaseUnsent(e)
 	r.trackBallots(e)
 
 	// A reaction is explained by comparing the receiver's state before and after the step. That works only if the
@@ -333,22 +327,13 @@ func (r *Recorder) delivery() (only *trace.Event) {
 	return only
 }
 
-// turnEnd says why a turn ends.
-type turnEnd int
-
-const (
-	// atRest means that nothing more is about to happen, or that the page has stopped time on purpose.
-	atRest turnEnd = iota
-	// byNextMove means that the next move has begun, perhaps while messages of this turn are still on their way.
-	byNextMove
-)
-
 // conclude adds the sentences that close a turn. They report what has failed to happen: candidates that have not won,
-// old leaders that have not stepped down, and requests without a response.
-func (r *Recorder) conclude(end turnEnd) {
+// old leaders that have not stepped down, and requests without a response. Unless isAtRest is set, the next move has
+// cut the turn short, and some of its messages might still be on their way.
+func (r *Recorder) conclude(isAtRest bool) {
 	r.describeLostElections()
 	r.describeRivals()
-	r.describeWaitingRequests(end)
+	r.describeWaitingRequests(isAtRest)
 }
 
 // listMembers returns "S1, S2 and S3".

@@ -46,7 +46,7 @@ func (r *Recorder) isOver(a attempt) bool {
 // term, which e.Reason gives.
 func (r *Recorder) describeStepDown(e *trace.Event) {
 	if e.Term == r.before[e.Member].Term {
-		r.add("%s %s.", raft.Name(e.Member), withReason("gives up its crown", e.Reason))
+		r.addAbout(e.Member, withReason("gives up its crown", e.Reason), "give up their crowns").tag.kind = aftermath
 		return
 	}
 
@@ -59,7 +59,9 @@ func (r *Recorder) describeStepDown(e *trace.Event) {
 	if cause := r.delivery(); cause != nil {
 		news += " from " + raft.Name(cause.Member)
 	}
-	r.add("%s learns of %s, and gives up its crown.", raft.Name(e.Member), news)
+	news = " of " + news + ", and "
+	s := r.addAbout(e.Member, "learns"+news+"gives up its crown", "learn"+news+"give up their crowns")
+	s.tag.kind = aftermath
 }
 
 // describeRole reports that a member wins an election, starts one, or gives up a candidacy from an earlier turn.
@@ -151,6 +153,8 @@ func (r *Recorder) describeWin(e *trace.Event) {
 		r.outcome = fmt.Sprintf("%s leads now, in term %d.", raft.Name(e.Member), e.Term)
 	}
 
+	r.foldElections()
+
 	// A sole voter wins without sending its request.
 	r.unsent = slices.DeleteFunc(r.unsent, func(a announcement) bool {
 		return a.subject == e.Member && a.tag.kind == candidacy
@@ -160,8 +164,11 @@ func (r *Recorder) describeWin(e *trace.Event) {
 	if r.Shows(Terms) {
 		text = fmt.Sprint("wins term ", e.Term)
 	}
-	if votes := r.formatWinningVotes(e.Member); votes != "" {
-		text += " once it has " + votes
+	members := r.before[e.Member].Members
+	if voters := len(members.Voters); r.Quorum(voters) == 1 {
+		text += " once it has its own vote"
+	} else if !members.Joint() {
+		text += fmt.Sprintf(" once it has %d of %d votes", r.Quorum(voters), voters)
 	}
 	if !r.Shows(Elections) {
 		text = "takes over"
@@ -172,29 +179,20 @@ func (r *Recorder) describeWin(e *trace.Event) {
 	})
 
 	if len(r.leases) > 0 {
-		r.add("It does not know when the leases were last renewed, so it extends them.")
+		r.add("It does not know when the leases were last renewed, so it extends them.").tag.kind = aftermath
 	}
 }
 
-// formatWinningVotes returns the votes with which a member has just won, such as "3 of 5 votes", or "" if their number
-// is not known.
-func (r *Recorder) formatWinningVotes(winner raft.ID) string {
-	before := r.before[winner]
-	voters := len(before.Members.Voters)
-	if r.rules.IsQuorum(1, voters) {
-		return "its own vote"
+// foldElections keeps a turn short if its leader changes again and again. Just before the third win or a later one, it
+// replaces the sentences about elections that follow the first win.
+func (r *Recorder) foldElections() {
+	isWin := func(s sentence) bool { return s.tag.kind == win }
+	first := slices.IndexFunc(r.sentences, isWin)
+	if rest := r.sentences[first+1:]; r.SummarizesElections && slices.ContainsFunc(rest, isWin) {
+		rest = slices.DeleteFunc(rest, func(s sentence) bool { return s.tag.kind >= candidacy })
+		r.sentences = r.sentences[:first+1+len(rest)]
+		r.add("More elections follow, because no leader lasts.").tag.kind = aftermath
 	}
-	if before.Role != raft.Candidate || before.Members.Joint() {
-		return ""
-	}
-
-	// Usually the winning step adds one vote: a reply, or the candidate's own once it is on disk. But a member that
-	// resumes may handle several in one step. If one more vote is no quorum, that has happened.
-	count := len(before.Granted) + 1
-	if !r.rules.IsQuorum(count, voters) {
-		return ""
-	}
-	return fmt.Sprintf("%d of %d votes", count, voters)
 }
 
 // describeRivals says why other members are still leaders although this turn has elected one:
@@ -205,16 +203,13 @@ func (r *Recorder) describeRivals() {
 		return
 	}
 
-	addRival := func(id raft.ID, reason string) {
-		r.addAbout(id, "has "+reason+", and keeps its crown", "have "+reason+", and keep their crowns")
-	}
 	for _, id := range r.world.MemberIDs() {
-		switch {
-		case id == r.winner || !leads(id):
-		case r.Shows(Terms) && r.state(id).Term == r.state(r.winner).Term:
-			addRival(id, "won the same term")
-		default:
-			addRival(id, "not heard of that yet")
+		reason := "not heard of that yet"
+		if r.Shows(Terms) && r.state(id).Term == r.state(r.winner).Term {
+			reason = "won the same term"
+		}
+		if id != r.winner && leads(id) {
+			r.addAbout(id, "has "+reason+", and keeps its crown", "have "+reason+", and keep their crowns")
 		}
 	}
 }
@@ -232,7 +227,9 @@ func (r *Recorder) summarizeElections() (sentences []sentence) {
 
 		if s.hasTimedOut && !isMoot[i] && !hasCause[s.subject] {
 			s.Text = "hears no leader, and " + s.Text
-			s.plural = "hear no leader, and " + s.plural
+			if s.plural != "" {
+				s.plural = "hear no leader, and " + s.plural
+			}
 			hasCause[s.subject] = true
 		}
 		sentences = append(sentences, s)

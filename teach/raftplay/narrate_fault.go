@@ -18,16 +18,10 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/trace"
 )
 
-// describeCrash says that a member crashes, and what that means for the leader's quorum. It saves the member's vote and
-// commitIndex, so that describeStart can say what the member has forgotten.
+// describeCrash says that a member crashes, and what that means for the leader's quorum.
 func (r *Recorder) describeCrash(id raft.ID) {
-	r.discardUnsent(id)
-	r.lostVotes[id] = r.before[id].Vote
-	r.lostCommits[id] = r.before[id].Commit
+	r.unsent = slices.DeleteFunc(r.unsent, func(a announcement) bool { return a.subject == id }) // never to be sent
 	r.lastSentence = r.world.Now()
-	if r.IsLive { // otherwise, drawing the beats keeps r.commits up to date
-		r.commits[id] = r.before[id].Commit
-	}
 	if !r.isInTitle() {
 		r.add("%s crashes.", raft.Name(id))
 	}
@@ -53,11 +47,14 @@ func (r *Recorder) isInTitle() bool {
 var quorumTag = tag{kind: quorumCount}
 
 // describeQuorum says, with ExplainsQuorum, whether the leader still reaches a quorum after a fault or a repair. It
-// says nothing if the leader reaches all voters. The sentences replace those about an earlier fault of this turn.
+// says nothing if the leader reaches all voters, or has been replaced without noticing. The sentences replace those
+// about an earlier fault of this turn.
 func (r *Recorder) describeQuorum() {
 	r.withdraw(quorumTag)
 	leader := r.world.Leader()
-	if !r.ExplainsQuorum || leader == 0 || r.state(leader).Members.Joint() {
+	knowsSuccessor := func(id raft.ID) bool { return r.state(id).Last.Term > r.state(leader).Term }
+	if !r.ExplainsQuorum || leader == 0 || r.state(leader).Members.Joint() ||
+		slices.ContainsFunc(r.world.MemberIDs(), knowsSuccessor) {
 		return
 	}
 
@@ -109,7 +106,7 @@ func (r *Recorder) oneWayFollowers(leader raft.ID) (followers []raft.ID) {
 // disk, and what it has forgotten.
 func (r *Recorder) describeStart(e *trace.Event) {
 	name := raft.Name(e.Member)
-	vote := r.lostVotes[e.Member]
+	vote := r.beforeCrash[e.Member].Vote
 	whom := raft.Name(vote)
 	if vote == e.Member {
 		whom = "itself"
@@ -135,7 +132,7 @@ func (r *Recorder) describeStart(e *trace.Event) {
 	}
 
 	// The commitIndex is not saved, so the member can't apply its log until a leader says what is committed.
-	hasLostPlan := e.Index > 0 && r.lostCommits[e.Member] > 0
+	hasLostPlan := e.Index > 0 && r.beforeCrash[e.Member].Commit > 0
 	if r.Shows(Values) && hasLostPlan {
 		r.add("It gets its plan back when a leader confirms its log.")
 	}
@@ -158,8 +155,13 @@ func (r *Recorder) describeAction(e *trace.Event) {
 			clear(r.saidOfElection)
 		}
 		return
-	case action.Partition, action.Heal, action.Kill, action.Pause, action.Resume:
+	case action.Partition, action.MultiPartition, action.Bridge, action.Ring, action.Heal, action.Kill, action.Pause,
+		action.Resume:
 		defer r.describeQuorum() // the consequence follows the sentence about the action
+	case action.Flap:
+		defer r.describeQuorum()
+		text := "A flapping connection is down now. Each outage lasts %v, and the election timeout is %s."
+		r.add(text, a.Period, formatRange(r.world.Config().Timing.Election))
 	case action.RestoreSnapshot:
 		r.add("A restored cluster has only the writes from before the backup, and ignores the other members.")
 	case action.RequestFault:
@@ -211,6 +213,9 @@ func (r *Recorder) describeMembers(after *raft.Configuration) {
 func (r *Recorder) describeViolation() {
 	if v := r.world.Violation(); r.ExplainsSafety && v != nil {
 		r.add("At this moment, %s. That violates %s.", display.Clip(v.Detail), NameProperty(v.Property)).Tone = ToneNo
+		if v.Index == 1 && r.world.Config().Options.NoOp && r.world.Record().NumOps() == 0 {
+			r.add("No write is at stake yet, because #1 is only the leader’s empty entry.")
+		}
 	}
 }
 

@@ -154,7 +154,13 @@ func (r *Recorder) describeFollowerLog(id raft.ID, m *raft.State, removed, added
 		if stored == erased { // different writes can have the same name, such as "the transaction"
 			stored = english.Plural(len(added), "another entry", "other entries")
 		}
-		r.describeTruncation(id, erased, stored)
+		verb, object := "erase", " "+erased+" from the log"
+		if stored != "" {
+			verb, object = "replace", " "+erased+" by "+stored
+		}
+		s := r.addAbout(id, verb+"s"+object, verb+object)
+		s.IsDecision = true
+		s.tag = tag{catchUp, int(id)}
 		r.describeErasure(removed)
 	case stored != "" && !r.SummarizesReplication:
 		r.addAbout(id, "stores "+stored, "store "+stored)
@@ -162,21 +168,6 @@ func (r *Recorder) describeFollowerLog(id raft.ID, m *raft.State, removed, added
 		from := " up from " + raft.Name(m.Leader)
 		r.addAbout(id, "catches"+from, "catch"+from).tag = tag{catchUp, int(id)}
 	}
-}
-
-// describeTruncation says that a follower has erased entries, and which it has stored in their place, if any.
-func (r *Recorder) describeTruncation(id raft.ID, erased, stored string) {
-	verb := "erase"
-	object := erased
-	if stored != "" {
-		verb = "replace"
-		object += " by " + stored
-	} else if r.SummarizesReplication {
-		object += " from the log" // no earlier sentence has said where the follower had them
-	}
-	s := r.addAbout(id, verb+"s "+object, verb+" "+object)
-	s.IsDecision = true
-	s.tag = tag{catchUp, int(id)}
 }
 
 // describeErasure says, with ExplainsSafety, whether it matters that a follower has erased the writes of narrated
@@ -418,7 +409,10 @@ func (r *Recorder) describeCommittedEntries(m *raft.State) {
 		r.add("%s commits %s once %d of %d have confirmed.", raft.Name(m.ID), names, copies, voters)
 	default:
 		news := r.formatCommitted(entries)
-		r.addAbout(m.ID, "hears that "+news, "hear that "+news).tag.kind = routine
+		if r.SummarizesReplication { // the latest commit implies the earlier ones
+			r.withdraw(tag{heardCommit, int(m.ID)})
+		}
+		r.addAbout(m.ID, "hears that "+news, "hear that "+news).tag = tag{heardCommit, int(m.ID)}
 	}
 }
 

@@ -37,11 +37,8 @@ type waitingRequest struct {
 // when the request is committed or ends, or when a sentence says why it waits.
 func (x *waitingRequest) tag() tag { return tag{provisional, x.op} }
 
-// isAppended reports whether a leader has appended the request to its log.
-func (x *waitingRequest) isAppended() bool { return x.leader != 0 }
-
 // awaitsCommit reports whether a leader has appended the request, and its commit has not been reported.
-func (x *waitingRequest) awaitsCommit() bool { return x.isAppended() && !x.isCommitted }
+func (x *waitingRequest) awaitsCommit() bool { return x.leader != 0 && !x.isCommitted }
 
 // progressTag returns the tag for a sentence about the replication of x. request is what x has sent. If that is a step
 // of taking a lock, the sentence gets the tag of x, so that the outcome replaces it. Otherwise it is routine.
@@ -49,7 +46,7 @@ func (x *waitingRequest) progressTag(request kv.Request) tag {
 	if isLockStep(request) {
 		return x.tag()
 	}
-	return tag{kind: routine}
+	return tag{routine, x.op}
 }
 
 // maxSuccesses is the number of successful requests in a turn above which a count replaces their routine sentences.
@@ -142,11 +139,12 @@ func (r *Recorder) describeForward(e *trace.Event, m *raft.ForwardProposal) {
 func (r *Recorder) describeRead(x *waitingRequest, op *record.Op) {
 	sends := func(e trace.Event) bool { return e.Kind == trace.MessageSent }
 	m := r.state(op.Member)
-	config := r.world.Config()
+	// A leader needs no confirmation if it holds a read lease, or is the only voter.
+	waitsForNothing := m.Role == raft.Leader && m.Reads == 0 && r.world.Replica(m.ID).Applied() == m.Last.Index
 	hasAppended := m.Role == raft.Leader && m.Last != r.before[m.ID].Last
 	hasAskedLeader := m.Role == raft.Follower && m.Leader != 0 && slices.ContainsFunc(r.world.Events(), sends)
 
-	var text string
+	var text, plural string
 	switch {
 	case kv.Validate(op.Request) != nil:
 		return
@@ -156,21 +154,22 @@ func (r *Recorder) describeRead(x *waitingRequest, op *record.Op) {
 		text = "needs a newer entry before it answers, and appends an empty one"
 	case !r.Shows(Reads):
 		return
-	case kv.IsSerializable(op.Request) || !config.Rules.Host.ConfirmsReads():
-		text = "looks at its own copy, and asks nobody"
+	case kv.IsSerializable(op.Request) || !r.world.Config().Rules.Host.ConfirmsReads() || waitsForNothing:
+		text, plural = "looks at its own copy, and asks nobody", "look at their own copies, and ask nobody"
 	case m.Role == raft.Leader && m.Reads > 0:
 		text = "asks the others whether it still leads"
-	case m.Role == raft.Leader && r.world.Replica(m.ID).Applied() == m.Last.Index:
-		// The read waits for nothing, for example because the leader holds a read lease, or is the only voter.
-		text = "looks at its own copy, and asks nobody"
+		if voters := len(m.Members.Voters); r.ExplainsQuorum && !m.Members.Joint() {
+			text += fmt.Sprintf(", which %d of %d must confirm", r.Quorum(voters), voters)
+		}
 	case hasAskedLeader:
 		text = "checks with " + raft.Name(m.Leader) + " that its copy is recent enough"
+		plural = "check with " + raft.Name(m.Leader) + " that their copies are recent enough"
 	default:
 		return
 	}
 
 	r.withdraw(x.tag())
-	s := r.add("%s %s.", raft.Name(m.ID), text)
+	s := r.addAbout(m.ID, text, plural)
 	s.IsDecision = true
 	s.tag.kind = routine
 }
@@ -251,9 +250,13 @@ func (r *Recorder) formatRefusal(op *record.Op) string {
 		}
 		return text
 	case errors.Is(op.Err, kv.ErrLeaderChanged):
-		return fmt.Sprintf("The leader has changed, so %s tells %s that the request has failed.", member, client)
+		return fmt.Sprintf("%s’s view of who leads has changed, so it tells %s that the request has failed.", member, client)
 	}
 	reason := strings.TrimPrefix(strings.TrimPrefix(op.Err.Error(), "etcdserver: "), "mvcc: ")
+	store := r.world.Store(op.Member)
+	if store != nil && (errors.Is(op.Err, kv.ErrCompacted) || errors.Is(op.Err, kv.ErrFutureRevision)) {
+		reason += fmt.Sprintf(" (the oldest is %d, and the newest %d)", max(1, store.Compacted()), store.Revision())
+	}
 	return fmt.Sprintf("%s refuses %s’s request: %s.", member, client, display.Clip(reason))
 }
 
@@ -275,15 +278,6 @@ func (r *Recorder) ConfirmedVoters(leader *raft.State, i raft.Index) (voters []r
 // countCopies returns the number of ConfirmedVoters.
 func (r *Recorder) countCopies(leader *raft.State, i raft.Index) int {
 	return len(r.ConfirmedVoters(leader, i))
-}
-
-// hasSavedWaitingWrite reports whether this step has made an entry durable on the leader that appended it, while a
-// narrated client is waiting for the commit of that entry.
-func (r *Recorder) hasSavedWaitingWrite(leader raft.ID) bool {
-	return slices.ContainsFunc(r.waiting, func(x waitingRequest) bool {
-		wasUnsaved := x.leader == leader && !x.isCommitted && r.before[leader].Durable < x.entry.Index
-		return wasUnsaved && r.state(leader).Durable >= x.entry.Index
-	})
 }
 
 // describeCommit says why a leader has committed the entry that it applies in e, if a narrated client waits for that
@@ -358,22 +352,19 @@ func (r *Recorder) formatCommit(leader *raft.State, e *trace.Event, op *record.O
 		return fmt.Sprintf("%s says OK as soon as %d of %d have confirmed %s.", name, copies, voters, value)
 	case !saysOK:
 		return fmt.Sprintf("%s commits %s as soon as %d of %d have it.", name, value, copies, voters)
-	case r.SummarizesReplication:
-		return fmt.Sprintf("%s says OK as soon as %d of %d have %s.", name, copies, voters, value)
 	}
-	// Earlier sentences have named all followers that store the entry, which may be more than the leader knows of.
-	return fmt.Sprintf("%s says OK as soon as it knows that %d of %d have %s.", name, copies, voters, value)
+	return fmt.Sprintf("%s says OK as soon as %d of %d have %s.", name, copies, voters, value)
 }
 
 // describeWaitingRequests says at the end of a turn why each waiting request has no response, if that is known. It
 // doesn't repeat a request's last reason, unless its member has just won. Afterward, no request counts as new.
-func (r *Recorder) describeWaitingRequests(end turnEnd) {
+func (r *Recorder) describeWaitingRequests(isAtRest bool) {
 	for i := range r.waiting {
 		x := &r.waiting[i]
 		op := r.world.Record().Op(x.op)
 		x.isNew = false
 
-		if end == byNextMove && r.isCopyOnItsWay(x) {
+		if !isAtRest && x.awaitsCommit() && r.hasEntry(x) && r.awaitsReplies(new(r.state(x.leader))) {
 			continue // the next turn reports the commit, or else why it has not come
 		}
 
@@ -385,11 +376,7 @@ func (r *Recorder) describeWaitingRequests(end turnEnd) {
 
 		r.withdraw(x.tag())
 		client := DisplayName(op.Name)
-		consequence := "gets no OK"
-		if r.TracksRequests {
-			consequence = "has to wait" // a later sentence reports the end of the request
-		}
-		r.add("%s, so %s %s.", reason, client, consequence).IsDecision = true
+		r.add("%s, so %s has to wait.", reason, client).IsDecision = true
 		r.describeLearnersCopies(x)
 		r.outcome = fmt.Sprintf("%s waits for %s.", client, raft.Name(op.Member))
 	}
@@ -413,45 +400,6 @@ func (r *Recorder) describeLearnersCopies(x *waitingRequest) {
 		verb := english.Plural(len(learners), "has", "have")
 		r.add("%s %s it too, but the copy of a learner does not count.", listMembers(learners), verb)
 	}
-}
-
-// isCopyOnItsWay reports whether the leader is about to count another copy of the uncommitted entry of x: that entry or
-// its acknowledgement is in flight, or a voter is saving it.
-func (r *Recorder) isCopyOnItsWay(x *waitingRequest) bool {
-	if !x.awaitsCommit() || !r.hasEntry(x) {
-		return false
-	}
-
-	leader := r.state(x.leader)
-	confirmed := r.ConfirmedVoters(&leader, x.entry.Index)
-	for _, id := range r.reachableVoters(x.leader) {
-		if slices.Contains(confirmed, id) {
-			continue
-		}
-		stored, _ := r.world.Inspector().Entry(id, x.entry.Index)
-		isSaving := stored.Position() == x.entry && r.state(id).Durable < x.entry.Index
-		if isSaving || r.isEntryInFlight(x, id) {
-			return true
-		}
-	}
-	return false
-}
-
-// isEntryInFlight reports whether the entry of x is on its way to a follower, or the acknowledgement on its way back.
-func (r *Recorder) isEntryInFlight(x *waitingRequest, follower raft.ID) bool {
-	isEntry := func(e raft.Entry) bool { return e.Position() == x.entry }
-	return slices.ContainsFunc(r.world.Inspector().InFlight(), func(v raftsim.MessageView) bool {
-		if v.Lost {
-			return false
-		}
-		switch m := v.Message.(type) {
-		case *raft.AppendEntries:
-			return v.To == follower && slices.ContainsFunc(m.Entries, isEntry)
-		case *raft.AppendEntriesReply:
-			return v.From == follower && m.Success && m.Match >= x.entry.Index
-		}
-		return false
-	})
 }
 
 // hasEntry reports whether the leader that has appended x still has that entry in its log. If it has compacted that
@@ -501,12 +449,9 @@ func (r *Recorder) whyUncommitted(x *waitingRequest, value string) string {
 	case r.rules.Replicated(0, x.entry.Index) > 0: // under a wrong rule, the leader waits for nobody
 	case copies == 0 && leader.Durable < x.entry.Index:
 		return fmt.Sprintf("%s is still saving %s", name, value)
-	case !r.rules.IsQuorum(copies, voters) && r.TracksRequests:
+	case !r.rules.IsQuorum(copies, voters):
 		return fmt.Sprintf("Only %d of %d %s confirmed %s to %s", copies, voters,
 			english.Plural(copies, "has", "have"), value, name)
-	case !r.rules.IsQuorum(copies, voters):
-		return fmt.Sprintf("%s knows of only %d %s of %s",
-			name, copies, english.Plural(copies, "copy", "copies"), value)
 	case x.entry.Term < leader.Term:
 		return fmt.Sprintf("%d of %d have %s, but it is from term %d. %s does not count them",
 			copies, voters, value, x.entry.Term, name)

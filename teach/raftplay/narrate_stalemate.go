@@ -8,6 +8,7 @@ import (
 
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/display"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
@@ -33,6 +34,9 @@ func (r *Recorder) describeLostElections() {
 		reached := len(r.reachableVoters(id))
 		voters := len(m.Members.Voters)
 		isHopeless := !r.rules.IsQuorum(reached, voters)
+		if isHopeless && r.SummarizesReplication && !r.saidOfElection.isNews("hopeless", id, reached) {
+			continue
+		}
 		if m.Role == raft.Candidate && isHopeless {
 			hopelessTerm = max(hopelessTerm, m.Term)
 		} else if !isHopeless && (m.Role == raft.Candidate || m.Role == raft.PreCandidate) {
@@ -44,12 +48,12 @@ func (r *Recorder) describeLostElections() {
 		case !isHopeless && slices.Contains(r.repeaters, id):
 			stuck = append(stuck, id)
 			stuckTerm = max(stuckTerm, m.Term)
-		case !slices.Contains(r.heard, id) && (reached == 1 || !r.isVoteOnItsWay(&m)):
+		case !slices.Contains(r.heard, id) && (reached == 1 || !r.awaitsReplies(&m)):
 			r.addAbout(id, "is not heard by anybody", "are not heard by anybody")
 		case isHopeless:
 			count := fmt.Sprintf("can reach only %d of %d voters, which is too few", reached, voters)
 			r.addAbout(id, count, count).IsDecision = true
-		case m.Role == raft.Candidate && !r.isVoteOnItsWay(&m):
+		case m.Role == raft.Candidate && !r.awaitsReplies(&m):
 			count := fmt.Sprintf(" %d of %d votes, which is too few", len(m.Granted), voters)
 			r.addAbout(id, "has"+count, "each have"+count).IsDecision = true
 		}
@@ -81,22 +85,21 @@ func (r *Recorder) whyNobodyWins(candidates []raft.ID) string {
 		times = append(times, r.timeToWin(id))
 	}
 
-	isSplit := r.hasSplitVotes && len(candidates) > 1
 	deadline := func(id raft.ID) time.Duration { return r.world.Member(id).TimerUntil }
 	timeout := r.world.Config().Timing.Election
 	switch best := slices.MinFunc(times, compareVoteTimes); {
-	case best.total() > timeout.Min:
+	case best.total > timeout.Min:
 		cause := fmt.Sprint("saving a vote takes ", best.longestSync)
-		if best.network > best.disks {
+		if 2*best.network > best.total {
 			cause = fmt.Sprint("a round trip takes ", best.network)
 		}
 		return fmt.Sprintf("Because %s, winning takes about %v, but the election timeout is %s.",
-			cause, best.total(), formatRange(timeout))
-	case isSplit && timeout.Min == timeout.Max && deadline(candidates[0]) == deadline(candidates[1]):
+			cause, best.total, formatRange(timeout))
+	case len(candidates) > 1 && timeout.Min == timeout.Max && deadline(candidates[0]) == deadline(candidates[1]):
 		return "Without random timers, they time out together in each term, and split the votes again."
 	case r.hasLostBallots:
 		return "The network loses some of the requests or the votes."
-	case isSplit:
+	case len(candidates) > 1 && r.hasSplitVotes:
 		return "Several candidates have asked at about the same time, which splits the votes."
 	}
 	return ""
@@ -104,41 +107,23 @@ func (r *Recorder) whyNobodyWins(candidates []raft.ID) string {
 
 // voteTime is how long a vote usually takes: the candidate saves its own, sends the request, and waits for the voter to
 // save the vote and reply.
-type voteTime struct{ disks, network, longestSync unit.Time }
+type voteTime struct{ total, network, longestSync unit.Time }
 
-func (t voteTime) total() unit.Time { return t.disks + t.network }
-
-func compareVoteTimes(a, b voteTime) int { return cmp.Compare(a.total(), b.total()) }
+func compareVoteTimes(a, b voteTime) int { return cmp.Compare(a.total, b.total) }
 
 // timeToWin returns the time for the vote that would complete the quorum of a candidate, which must reach one.
 func (r *Recorder) timeToWin(candidate raft.ID) voteTime {
-	own := r.syncTime(candidate)
-	times := []voteTime{{disks: own, longestSync: own}}
+	latency := display.Latencies(r.world)
+	own := display.SyncTime(r.world, candidate)
+	times := []voteTime{{total: own, longestSync: own}}
 	for _, id := range r.reachableVoters(candidate) {
-		if sync := r.syncTime(id); id != candidate {
-			roundTrip := r.linkLatency(candidate, id) + r.linkLatency(id, candidate)
-			times = append(times, voteTime{own + sync, roundTrip, max(own, sync)})
+		if sync := display.SyncTime(r.world, id); id != candidate {
+			roundTrip := latency(candidate, id) + latency(id, candidate)
+			times = append(times, voteTime{own + sync + roundTrip, roundTrip, max(own, sync)})
 		}
 	}
 	slices.SortStableFunc(times, compareVoteTimes)
 	return times[min(len(times), r.Quorum(len(r.state(candidate).Members.Voters)))-1]
-}
-
-// syncTime returns the middle of the range of a member's fsync times.
-func (r *Recorder) syncTime(id raft.ID) unit.Time {
-	sync := r.world.Config().Disk.Sync
-	return (sync.Min + sync.Max) / 2 * unit.Time(r.world.Member(id).Disk.Slow)
-}
-
-// linkLatency returns the middle of the range of a link's latencies.
-func (r *Recorder) linkLatency(from, to raft.ID) unit.Time {
-	latency := r.world.Config().Network.Latency
-	for _, v := range r.world.Inspector().Links() {
-		if v.From == from && v.To == to && v.Link != nil {
-			latency = v.Link.Latency
-		}
-	}
-	return (latency.Min + latency.Max) / 2
 }
 
 func formatRange(t unit.Range) string {
@@ -157,18 +142,22 @@ func (r *Recorder) Quorum(voters int) int {
 	return quorum
 }
 
-// isVoteOnItsWay reports whether a request of a candidate, or a reply to it, is in flight or waits for a disk.
-func (r *Recorder) isVoteOnItsWay(candidate *raft.State) bool {
+// awaitsReplies reports whether a candidate may be about to count another vote, or a leader another copy: a request or
+// a reply is in flight, or a voter that it reaches is saving something.
+func (r *Recorder) awaitsReplies(m *raft.State) bool {
 	isSaving := func(id raft.ID) bool { return r.world.Member(id).UnsyncedBytes > 0 }
-	if slices.ContainsFunc(r.reachableVoters(candidate.ID), isSaving) {
-		return true
+	isOnItsWay := func(v raftsim.MessageView) bool {
+		switch message := v.Message.(type) {
+		case *raft.AppendEntries:
+			return !v.Lost && v.From == m.ID && len(message.Entries) > 0 && r.reaches(m.ID, v.To)
+		case *raft.AppendEntriesReply:
+			return !v.Lost && v.To == m.ID && raisesMatch(m, v.From, message)
+		}
+		isRequest := v.From == m.ID && isVoteRequest(v.To, v.Message)
+		return !v.Lost && (isRequest || (v.To == m.ID && isVoteReply(v.Message)))
 	}
-
-	return slices.ContainsFunc(r.world.Inspector().InFlight(), func(v raftsim.MessageView) bool {
-		isRequest := v.From == candidate.ID && isVoteRequest(v.To, v.Message)
-		isReply := v.To == candidate.ID && isVoteReply(v.Message)
-		return !v.Lost && (isRequest || isReply)
-	})
+	return slices.ContainsFunc(r.reachableVoters(m.ID), isSaving) ||
+		slices.ContainsFunc(r.world.Inspector().InFlight(), isOnItsWay)
 }
 
 // reachableVoters returns the running voters that can exchange messages with member id, including itself.

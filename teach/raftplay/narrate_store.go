@@ -4,11 +4,12 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/castaway-kv/castaway/internal/english"
+	"github.com/castaway-kv/castaway/internal/text/escape"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/queue"
 	"github.com/castaway-kv/castaway/linearize"
@@ -18,6 +19,7 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/record"
 	"github.com/castaway-kv/castaway/raftsim/state"
 	"github.com/castaway-kv/castaway/raftsim/trace"
+	"github.com/castaway-kv/castaway/replica"
 )
 
 // waiter is a client's key in the queue of a lock or an election.
@@ -58,19 +60,18 @@ func (x *waiter) prize() string {
 	return "holds the lock"
 }
 
-// Quote returns a key or a value as it can stand in a sentence. It truncates long text. It adds quotation marks only if
-// the text is empty, has a space, or has a character that Go would escape.
+// Quote returns a key or a value as it can stand in a sentence: as it was typed, but truncated, and with escapes for
+// the characters that would garble a page. Text that is empty, or has a space or an escape, gets quotation marks.
 func Quote(text string) string {
-	const maxLength = 24
-	text = display.Truncate(text, maxLength)
-	quoted := strconv.Quote(text)
-	escaped := quoted[1 : len(quoted)-1] // without Go's quotation marks
-
-	hasEscapes := len(escaped) > len(text)
-	if text == "" || strings.Contains(text, " ") || hasEscapes {
-		return "“" + strings.ReplaceAll(escaped, `\"`, `"`) + "”" // between curly quotes, a straight one is clear
+	if shown := shorten(text); shown != "" && !strings.Contains(shown, " ") && escape.Line(text) == text {
+		return shown
 	}
-	return text
+	return "“" + shorten(text) + "”"
+}
+
+func shorten(text string) string {
+	const maxLength = 24
+	return display.Truncate(escape.Line(text), maxLength)
 }
 
 // NameSpan returns a key or a range of keys as it can stand in a sentence.
@@ -151,7 +152,7 @@ func (r *Recorder) describeResponse(e *trace.Event, x *waitingRequest, op *recor
 	case kv.RangeResponse:
 		r.describeValues(op, response)
 	case kv.TxnResponse:
-		r.describeTxn(e, response)
+		r.describeTxn(op, response)
 	case kv.DeleteRangeResponse:
 		r.add("%s has deleted %s.", client, english.Count(int(response.Deleted), "key")).tag.kind = routine
 	case kv.LeaseGrantResponse:
@@ -167,13 +168,13 @@ func (r *Recorder) describeResponse(e *trace.Event, x *waitingRequest, op *recor
 		r.add("The revisions before %d can no longer be read.", op.Request.(kv.CompactRequest).Revision)
 	default:
 		if !x.isCommitted && !r.OmitsFallbacks { // otherwise, the sentence about the commit is enough
-			r.add("%s answers %s.", member, client).tag.kind = routine
+			r.add("%s acknowledges %s to %s.", member, r.nameWrite(op.Request), client).tag.kind = routine
 		}
 	}
 
 	r.successes++
 	if r.successes > maxSuccesses {
-		r.withdraw(tag{kind: routine})
+		r.sentences = slices.DeleteFunc(r.sentences, func(s sentence) bool { return s.tag.kind == routine })
 		r.add("%d requests are answered.", r.successes).tag.kind = routine
 		r.outcome = ""
 	}
@@ -214,70 +215,74 @@ func (r *Recorder) describeValues(op *record.Op, response kv.RangeResponse) {
 		if read.Serializable {
 			allowed = ", which --consistency=s allows"
 		}
-		r.add("That is a stale read%s: a newer write was committed before.", allowed).Tone = ToneNo
+		text := "That is a stale read%s: it shows revision %d, although a newer write was committed before."
+		r.add(text, allowed, cmp.Or(read.Revision, response.Revision)).Tone = ToneNo
 		r.outcome = client + " has read an old value."
 	}
 }
 
-// describeTxn says whether the compare of a transaction has held. For a transaction that joins the queue of a lock, it
-// says instead whether the client holds the lock or has to wait.
-func (r *Recorder) describeTxn(e *trace.Event, response kv.TxnResponse) {
-	txn := e.Request.(kv.TxnRequest)
-	if joined, ok := display.WaiterOf(txn); ok {
-		if i := slices.IndexFunc(r.waiters, func(x waiter) bool { return x.Key == joined.Key }); i >= 0 {
-			r.describePlace(&r.waiters[i], "")
-		}
-		return
+// describeTxn handles the response to a transaction. If that has joined the queue of a lock, it says whether the client
+// holds the lock or has to wait. describeEffect has already explained a compare that went through the log.
+func (r *Recorder) describeTxn(op *record.Op, response kv.TxnResponse) {
+	joined, joins := display.WaiterOf(op.Request)
+	if i := slices.IndexFunc(r.waiters, func(x waiter) bool { return x.Key == joined.Key }); joins && i >= 0 {
+		r.describePlace(&r.waiters[i], "")
+	} else if replica.IsRead(op.Request) {
+		r.describeCompare(op.Member, op.Request.(kv.TxnRequest), response)
 	}
+	if !joins && !response.Succeeded {
+		r.outcome = DisplayName(op.Name) + "’s compare has failed."
+	}
+}
+
+// describeCompare says whether the compare of txn has held at a member, and which values have decided that.
+func (r *Recorder) describeCompare(member raft.ID, txn kv.TxnRequest, response kv.TxnResponse) {
+	var values []string
+	for _, f := range trace.Findings(cmp.Or(r.world.Store(member), r.world.CommittedStore()), txn, response) {
+		if f.Failed != response.Succeeded {
+			values = append(values, formatFinding(&f))
+		}
+	}
+	reason := display.Clip(strings.Join(values, "; "))
 
 	switch {
 	case len(txn.Compare) == 0: // it always succeeds
-	case !response.Succeeded:
-		r.describeFailedCompare(e, txn)
-	case len(txn.Success) > 1:
-		text := "The compare holds, so the transaction succeeds, with all its %d parts at once."
-		r.add(text, len(txn.Success)).tag.kind = routine
+	case response.Succeeded:
+		r.add("%s.", withReason("The compare holds", reason)).tag.kind = routine
+	case kv.Wrote(response):
+		r.add("%s.", withReason("The compare fails, so the other branch runs", reason)).Tone = ToneVote
 	default:
-		r.add("The compare holds, so the transaction succeeds.").tag.kind = routine
+		r.add("%s.", withReason("The compare fails, so nothing is written", reason)).Tone = ToneVote
 	}
 }
 
-// describeFailedCompare says why the compare of txn has failed, and what happens instead. e has the response.
-func (r *Recorder) describeFailedCompare(e *trace.Event, txn kv.TxnRequest) {
-	client := DisplayName(e.Client)
-	reason := display.Clip(e.FailureReason())
-	if failed := e.FailedCompares; len(failed) == 1 && failed[0].Operator == kv.Equal && failed[0].End == "" {
-		reason = cmp.Or(formatExpectation(client, &failed[0]), reason)
-	}
-	r.add("%s.", withReason("The compare fails", reason)).Tone = ToneVote
-
-	isWrite := func(request kv.Request) bool { return !kv.ReadOnly(request) }
-	if slices.ContainsFunc(txn.Failure, isWrite) {
-		r.Say("So the other branch runs.")
-	} else {
-		r.Say("Nothing is written.")
-	}
-	r.outcome = client + "’s compare has failed."
-}
-
-// formatExpectation says what a failed test for equality has expected and found, as in "Ann expects pizza, but lunch is
-// sushi". It covers the tests that compare-and-swap uses, of the value or the mod revision of an existing key, and
-// returns "" for the others.
-func formatExpectation(client string, f *kv.Finding) string {
-	key := Quote(f.Key)
-	switch {
-	case f.Cause == kv.Missing:
+// formatFinding returns what a comparison has found, as in "the version of a is 2, not 1".
+func formatFinding(f *kv.Finding) string {
+	key := Quote(f.Pair.Key)
+	field := "the " + f.Target.FieldName() + " of " + key
+	actual, operand := fmt.Sprint(f.Target.Number(f.Pair)), fmt.Sprint(f.Number)
+	switch isMissing := f.Pair.Version == 0; {
+	case isMissing && f.Target == kv.TargetValue:
+		return key + " does not exist, so it has no value to compare"
+	case isMissing:
+		field = key + " does not exist, so its " + f.Target.FieldName()
 	case f.Target == kv.TargetValue:
-		return fmt.Sprintf("%s expects %s, but %s is %s", client, Quote(f.Value), key, Quote(f.Pair.Value))
-	case f.Target == kv.TargetMod:
-		expected := fmt.Sprint("revision ", f.Number)
-		if f.Number == 0 { // only a missing key has the mod revision 0
-			expected = "no " + key
-		}
-		return fmt.Sprintf("%s expects %s, but %s was last written at revision %d",
-			client, expected, key, f.Pair.ModRevision)
+		actual, operand = Quote(f.Pair.Value), Quote(f.Value)
+	case f.Target == kv.TargetLease:
+		actual, operand = f.Pair.Lease.String(), kv.LeaseID(f.Number).String()
 	}
-	return ""
+
+	text := field + " is " + actual
+	order := map[kv.Operator]string{kv.Less: "less than ", kv.Greater: "greater than "}[f.Operator]
+	if order != "" && !f.Failed {
+		text += ", which is " + order + operand
+	} else if order != "" || f.Failed == (f.Operator == kv.Equal) {
+		text += ", not " + order + operand
+	}
+	return text + map[kv.Cause]string{
+		kv.ByteOrder:  " (values are compared byte by byte)",
+		kv.WrongField: " (that is its " + f.Meant.FieldName() + ")",
+	}[f.Cause]
 }
 
 // describeRenewal reports a renewal of a lease that finds the lease gone, the first one in each turn that succeeds, and
@@ -309,7 +314,7 @@ func (r *Recorder) describeEffect(e *trace.Event) {
 	if e.Err != nil || e.Response == nil || !r.TracksStore {
 		return
 	}
-	// Update r.revision only at the end, because describeLeaseEnd and describeRevision compare with the previous one.
+	// Update r.revision only at the end, because changesOf and describeRevision compare with the previous one.
 	defer func() { r.revision = e.Response.At() }()
 
 	var op record.Op
@@ -333,7 +338,7 @@ func (r *Recorder) describeEffect(e *trace.Event) {
 			r.leases[response.ID] = client
 		}
 	case kv.LeaseRevokeResponse:
-		r.describeLeaseEnd(e, response.Revision)
+		r.describeLeaseEnd(e)
 	case kv.TxnResponse:
 		if joins && response.Succeeded && client != "" {
 			joined.Created = response.Revision
@@ -341,11 +346,14 @@ func (r *Recorder) describeEffect(e *trace.Event) {
 			hasValue := e.Request.(kv.TxnRequest).Success[0].(kv.PutRequest).Value != ""
 			r.waiters = append(r.waiters, waiter{Waiter: joined, client: client, isElection: hasValue})
 			return
+		} else if client != "" && !joins {
+			r.describeCompare(e.Member, e.Request.(kv.TxnRequest), response)
 		}
 	}
 
-	if client != "" && !joins && len(r.waiters) == 0 { // the sentences about a lock are long enough
+	if client != "" && !joins {
 		r.describeRevision(e)
+		r.describeAttachments(e)
 	}
 
 	// The members show the value of r.key. A workload with many keys would switch that key all the time, so its writes
@@ -361,26 +369,50 @@ func (r *Recorder) describeEffect(e *trace.Event) {
 // store's revision. It omits a put of LunchKey, and a failed compare that has written nothing.
 func (r *Recorder) describeRevision(e *trace.Event) {
 	revision := e.Response.At()
-	hasChangedKey := revision > max(1, r.revision) // an empty store has the revision 1
-	switch response := e.Response.(type) {
-	case kv.PutResponse:
-		if writtenKey(e.Request) == LunchKey {
-			return
-		}
-	case kv.TxnResponse:
-		if !response.Succeeded && !hasChangedKey { // describeFailedCompare says so
-			return
-		}
-	case kv.DeleteRangeResponse, kv.LeaseRevokeResponse:
-	default:
-		return
-	}
+	put, _ := e.Request.(kv.PutRequest)
+	txn, _ := e.Response.(kv.TxnResponse)
+	_, isDeletion := e.Request.(kv.DeleteRangeRequest)
+	_, isRevocation := e.Request.(kv.LeaseRevokeRequest)
 
-	if hasChangedKey {
-		r.add("That makes revision %d.", revision).tag.kind = routine
-	} else {
+	switch hasChangedKey := revision > max(1, r.revision); { // an empty store has the revision 1
+	case put.Key == LunchKey || len(r.waiters) > 0: // the sentences about a lock are long enough
+	case !hasChangedKey && !isDeletion && !isRevocation && !txn.Succeeded:
+	case !hasChangedKey:
 		r.add("That changes no key, so the revision stays %d.", revision)
+	case r.successes > 0: // the first request of this turn has shown how a commit works
+		r.withdraw(tag{routine, raftsim.OpOfTicket(e.N)})
+		r.add("Committing %s makes revision %d.", r.nameWrite(e.Request), revision).tag.kind = routine
+	default:
+		r.add("That makes revision %d.", revision).tag.kind = routine
 	}
+}
+
+// describeAttachments says which keys the request in e has attached to a lease, or detached from one.
+func (r *Recorder) describeAttachments(e *trace.Event) {
+	for _, change := range r.changesOf(e) {
+		key := Quote(change.KV.Key)
+		switch before := cmp.Or(change.Prev, &kv.KeyValue{}).Lease; {
+		case change.Kind == kv.EventDelete || change.KV.Lease == before:
+		case change.KV.Lease != 0:
+			r.add("The key %s now belongs to lease %v, and will end with it.", key, change.KV.Lease).tag.kind = routine
+		default:
+			r.add("Since the put names no lease, the key %s leaves lease %v, and will outlive it.", key, before)
+		}
+	}
+}
+
+// changesOf returns the changes to keys that the entry applied in e has made.
+func (r *Recorder) changesOf(e *trace.Event) []kv.Event {
+	store := r.world.Store(e.Member)
+	if store == nil || e.Response.At() <= max(1, r.revision) {
+		return nil
+	}
+	if changes, err := store.Events(e.Response.At()); err == nil {
+		for _, events := range changes {
+			return events
+		}
+	}
+	return nil
 }
 
 // writtenKey returns the key of a put, or that of the first put in the success branch of a transaction, or else "".
@@ -402,7 +434,8 @@ func (r *Recorder) describeExpiry(leader raft.ID, id kv.LeaseID) {
 	if owner == "" {
 		return
 	}
-	r.add("%s has got no renewal of %s’s lease in time, so it proposes to end it.", raft.Name(leader), owner)
+	ttl := maps.Collect(r.world.Inspector().Leases(leader).All())[id]
+	r.add("%s has seen no renewal of %s’s lease for %d s, so it proposes to end it.", raft.Name(leader), owner, ttl)
 
 	for i := range r.world.Config().Clients {
 		op, _ := r.world.Inspector().LastOp(i)
@@ -413,33 +446,22 @@ func (r *Recorder) describeExpiry(leader raft.ID, id kv.LeaseID) {
 }
 
 // describeLeaseEnd says that a narrated client's lease has expired or was revoked in e, and which keys were deleted
-// with it. It removes the lease from r.leases. revision is that of the store afterward.
-func (r *Recorder) describeLeaseEnd(e *trace.Event, revision kv.Revision) {
+// with it. It removes the lease from r.leases.
+func (r *Recorder) describeLeaseEnd(e *trace.Event) {
 	id := e.Request.(kv.LeaseRevokeRequest).ID
 	owner := r.leases[id]
-	store := r.world.Store(e.Member)
-	if owner == "" || store == nil {
+	if owner == "" {
 		return
 	}
 	delete(r.leases, id)
-
-	// The keys are gone already, so look them up in the previous revision. If the revision has not risen, the lease had
-	// no keys left, and whatever that older revision shows was deleted by something else.
-	var keys []string
-	old, _ := store.Range(kv.RangeRequest{Span: kv.Prefix(""), Revision: max(1, revision-1)})
-	for _, pair := range old.KVs {
-		if pair.Lease == id && revision > r.revision {
-			keys = append(keys, Quote(pair.Key))
-		}
-	}
 
 	text := owner + "’s lease is revoked"
 	if e.N == 0 { // the entry has no client's ticket, so the leader has proposed it
 		text = owner + "’s lease expires"
 	}
 	r.outcome = owner + "’s lease has ended."
-	if len(keys) > 0 {
-		loss := english.Plural(len(keys), "the key "+keys[0]+" goes", fmt.Sprint(len(keys), " keys go"))
+	if keys := r.changesOf(e); len(keys) > 0 {
+		loss := english.Plural(len(keys), "the key "+Quote(keys[0].KV.Key)+" goes", fmt.Sprint(len(keys), " keys go"))
 		text += ", and " + loss + " with it"
 		r.outcome = owner + "’s lease has ended, and its " + english.Plural(len(keys), "key is", "keys are") + " gone."
 	}
@@ -498,7 +520,8 @@ func (r *Recorder) describePlace(x *waiter, now string) {
 		r.add("%s’s key is %sthe oldest under %s, so %[1]s %[4]s.", x.client, now, Quote(x.Queue+"/"), x.prize())
 		r.outcome = fmt.Sprintf("%s %s.", x.client, x.prize())
 	case first != nil:
-		r.add("%s’s key is older, so %s waits until it is gone.", first.client, x.client)
+		text := "%s’s key is older, from revision %d rather than %d, so %s waits until it is gone."
+		r.add(text, first.client, first.Created, x.Created, x.client)
 		r.outcome = fmt.Sprintf("%s %s, and %s waits.", first.client, first.prize(), x.client)
 	default:
 		r.add("Another key under %s is older, so %s waits.", Quote(x.Queue+"/"), x.client)

@@ -1,6 +1,7 @@
 package raftplay
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -148,11 +149,8 @@ func (r *Recorder) hasLiveLeader(id raft.ID) bool {
 
 // refuseTerm reports a refusal by a voter that has reached the candidate's term or a later one.
 func (b ballot) refuseTerm(own raft.Term) {
-	if !b.Shows(Terms) {
-		b.refuse(oldTerm, "that election is over", "that election is over")
-		return
-	}
-	b.refuse(oldTerm, fmt.Sprintf("it is in term %d already", own), fmt.Sprintf("they are in term %d already", own))
+	where := cmp.Or(b.inTerm(own), " in a later election") + " already"
+	b.refuse(oldTerm, "it is"+where, "they are"+where)
 }
 
 // refuseLog reports a refusal because of the logs (§5.4.1), and says what is better about the voter's. candidate and

@@ -26,8 +26,6 @@ type Recorder struct {
 	// ops lists the operations of the clients with a card.
 	ops  []int
 	harm *Harm
-	// commits holds the commitIndex that each member had when it last ran.
-	commits map[raft.ID]raft.Index
 
 	// beats are the finished beats of this turn. messages belong to the next, and the first of them has arrived at
 	// firstArrival.
@@ -55,7 +53,6 @@ func NewRecorder(w *raftsim.World, options Options) *Recorder {
 		Options:  options,
 		narrator: newNarrator(w),
 		world:    w,
-		commits:  map[raft.ID]raft.Index{},
 		shown:    map[repetition]bool{},
 		awaited:  map[appendID]bool{},
 		arrived:  map[int]bool{},
@@ -71,7 +68,6 @@ func (r *Recorder) Clone(w *raftsim.World) *Recorder {
 	c.ops = slices.Clip(r.ops)
 	c.narrator = r.clone()
 	c.history = slices.Clip(r.history)
-	c.commits = maps.Clone(r.commits)
 	c.arrived = maps.Clone(r.arrived)
 	c.shown = maps.Clone(r.shown)
 	c.awaited = maps.Clone(r.awaited)
@@ -98,9 +94,6 @@ func (r *Recorder) SkipBefore(end unit.Time) {
 		r.rememberState()
 		for _, e := range r.world.Events() {
 			r.trackClients(&e)
-			if e.Kind == trace.EntryApplied {
-				r.commits[e.Member] = e.Index
-			}
 		}
 	}
 
@@ -219,10 +212,8 @@ func (r *Recorder) endBeat(c Cluster) {
 
 // EndTurn returns what has happened since the last call, and begins the next turn.
 func (r *Recorder) EndTurn() Turn {
-	if r.IsLive {
-		r.conclude(byNextMove)
-	} else {
-		r.conclude(atRest)
+	r.conclude(!r.IsLive)
+	if !r.IsLive {
 		r.endBeats()
 	}
 

@@ -6,10 +6,11 @@ import (
 
 	"github.com/castaway-kv/castaway/internal/english"
 	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raftsim/trace"
 )
 
 // sentence is a Note before its final wording. If it has a subject, Text is only the predicate, such as "stores tea",
-// and plural is the same for several members.
+// and plural is the same for several members, or "" if the sentence can't be shared.
 type sentence struct {
 	Note
 	subject raft.ID
@@ -37,14 +38,17 @@ const (
 	quorumCount
 	mismatch
 	catchUp
+	heardCommit
 	savedSnapshot
 
-	// These are the stages of an election. A logRefusal is a refusal because the candidate's log is behind.
+	// These are the stages of an election. A logRefusal is a refusal because the candidate's log is behind, and the
+	// aftermath is what follows from an election, such as a leader that steps down.
 	candidacy
 	vote
 	refusal
 	logRefusal
 	win
+	aftermath
 )
 
 // A long turn keeps its first sentences and its latest, with an ellipsis between them. The narrator records up to
@@ -95,26 +99,35 @@ func (r *Recorder) withdraw(t tag) {
 	r.sentences = slices.DeleteFunc(r.sentences, func(s sentence) bool { return s.tag == t })
 }
 
+// group is a sentence with all its subjects.
+type group struct {
+	sentence
+	subjects []raft.ID
+}
+
+// merge lets members with the same predicate share a sentence, unless that would reorder what one of them has done.
+func merge(sentences []sentence) (groups []group) {
+	for _, s := range sentences {
+		isAlike := func(g group) bool { return g.Text == s.Text && g.IsRoutine == s.IsRoutine }
+		hasSubject := func(g group) bool { return slices.Contains(g.subjects, s.subject) }
+		i := slices.IndexFunc(groups, isAlike)
+		if s.subject == 0 {
+			groups = append(groups, group{sentence: s})
+		} else if i < 0 || s.plural == "" || slices.ContainsFunc(groups[i+1:], hasSubject) {
+			groups = append(groups, group{s, []raft.ID{s.subject}})
+		} else {
+			groups[i].subjects = with(groups[i].subjects, s.subject)
+		}
+	}
+	return groups
+}
+
 // notes returns the sentences of this turn in their final form.
 func (r *Recorder) notes() (notes []Note) {
-	sentences := r.summarizeElections()
 	var lastSubjects []raft.ID
 	beat := 0
-	for i, s := range sentences {
-		sharesPredicate := func(other sentence) bool {
-			canMerge := s.tag.kind != win || other == s // two leaders deserve a sentence each
-			return other.subject != 0 && other.Text == s.Text && other.IsRoutine == s.IsRoutine && canMerge
-		}
-		if slices.ContainsFunc(sentences[:i], sharesPredicate) {
-			continue
-		}
-		var subjects []raft.ID
-		for _, other := range sentences[i:] {
-			if sharesPredicate(other) {
-				subjects = with(subjects, other.subject)
-			}
-		}
-
+	for _, s := range merge(r.summarizeElections()) {
+		subjects := s.subjects
 		// A long list of members is not repeated in the next sentence.
 		if len(subjects) > 2 && slices.Equal(subjects, lastSubjects) {
 			s.Text = "They " + s.plural + "."
@@ -131,7 +144,10 @@ func (r *Recorder) notes() (notes []Note) {
 		if r.TracksRequests && s.tag.kind == routine && r.world.Config().Bug == "" {
 			s.IsRoutine = true
 		}
-		notes = append(notes, s.Note)
+		// A loop of requests might fail in the same way many times.
+		if isRepeated := r.IsLive && s.tag.kind == 0 && slices.Contains(notes, s.Note); !isRepeated {
+			notes = append(notes, s.Note)
+		}
 	}
 
 	if len(notes) > maxNotes {
@@ -143,4 +159,61 @@ func (r *Recorder) notes() (notes []Note) {
 // with returns a sorted copy of ids that includes id.
 func with(ids []raft.ID, id raft.ID) []raft.ID {
 	return slices.Compact(slices.Sorted(slices.Values(append(slices.Clip(ids), id))))
+}
+
+// A member saves its term and its vote before it sends a message that depends on them (Figure 2). The narrator can
+// explain such a message only in the step that decides on it, but the message leaves one fsync later, or never if the
+// member crashes first. A live page can stop in between, so there the sentence waits for its message.
+
+// announcement is a sentence which says that its subject sends a message.
+type announcement struct {
+	sentence
+	// matches reports whether m, which the subject sends to a receiver, is that message.
+	matches func(receiver raft.ID, m raft.Message) bool
+}
+
+// newDecision returns a sentence about a decision of member id, which the figure shows in the next beat, when the reply
+// arrives.
+func newDecision(id raft.ID, singular, plural string) sentence {
+	return sentence{Note: Note{Text: singular, Beat: 1, IsDecision: true}, subject: id, plural: plural}
+}
+
+// isSentIn reports whether e is the departure of the announced message.
+func (a *announcement) isSentIn(e *trace.Event) bool {
+	return e.Kind == trace.MessageSent && e.Member == a.subject && a.matches(e.Peer, e.Message)
+}
+
+// announce adds the sentence of a. On a live page, if this step has not sent the message, it keeps a in r.unsent until
+// a later step does.
+func (r *Recorder) announce(a announcement) {
+	isSent := slices.ContainsFunc(r.world.Events(), func(e trace.Event) bool { return a.isSentIn(&e) })
+	if isSent || !r.IsLive { // a finished turn shows each sentence with the beat of its message anyway
+		r.addAnnouncement(&a)
+		return
+	}
+
+	r.unsent = append(r.unsent, a)
+	r.lastProgress = r.world.Now() // the figure shows the decision already
+}
+
+// releaseUnsent adds the sentences that were waiting for the message that leaves in e, oldest first.
+func (r *Recorder) releaseUnsent(e *trace.Event) {
+	for _, a := range r.unsent {
+		if a.isSentIn(e) {
+			r.addAnnouncement(&a)
+		}
+	}
+	r.unsent = slices.DeleteFunc(r.unsent, func(a announcement) bool { return a.isSentIn(e) })
+}
+
+// addAnnouncement adds the sentence of a to this turn. A summary omits a pre-vote or a refusal that leaves too late to
+// change anything.
+func (r *Recorder) addAnnouncement(a *announcement) {
+	if a.tag.kind == candidacy {
+		r.candidates = with(r.candidates, a.subject)
+	}
+	canBeLate := a.attempt.isPreVote || a.tag.kind == refusal || a.tag.kind == logRefusal
+	if !r.SummarizesElections || !canBeLate || !r.isOver(a.attempt) {
+		r.record(a.sentence)
+	}
 }

@@ -47,7 +47,7 @@ var claims = []claim{
 	newClaim(`@(?:says OK|commits .*) as soon as N of N have`, "@ applies with $1 copies;@ counts $2 voters"),
 	newClaim(`^Only N of N ha.* confirmed .* to §`, "$3 has an uncommitted entry with $1 copies;$3 counts $2 voters"),
 	newClaim(`@forwards .* to its leader, §`, "@ sends ForwardProposal to $1"),
-	newClaim(`@checks with §`, "@ sends ReadIndex to $1"),
+	newClaim(`@checks? with §`, "@ sends ReadIndex to $1"),
 	newClaim(`@(?:erases?|replaces?) (pizza|sushi|tacos)`, "@ loses $1"),
 	newClaim(`@(?:does not|don’t) get (pizza|sushi|tacos)`, "@ misses $1"),
 	newClaim(`@catch(?:es)? up from §`, "@ hears from $1;@ writes"),
@@ -252,7 +252,14 @@ func (o *observer) noteVotes(e *trace.Event) {
 	}
 }
 
+func (o *observer) noteCompare(r kv.TxnResponse) {
+	o.note("a compare %s", map[bool]string{true: "holds", false: "fails"}[r.Succeeded])
+}
+
 func (o *observer) observeStore(e *trace.Event) {
+	if txn, ok := e.Response.(kv.TxnResponse); ok {
+		o.noteCompare(txn)
+	}
 	if grant, ok := e.Response.(kv.LeaseGrantResponse); ok && raftsim.OpOfTicket(e.N) >= 0 {
 		o.owners[grant.ID] = raftplay.DisplayName(o.Record().Op(raftsim.OpOfTicket(e.N)).Name)
 	}
@@ -355,7 +362,7 @@ func (o *observer) observeClient(e *trace.Event) {
 			o.note("a read is behind")
 		}
 	case kv.TxnResponse:
-		o.note("a compare %s", map[bool]string{true: "holds", false: "fails"}[r.Succeeded])
+		o.noteCompare(r)
 		o.observeQueues(e.Member)
 	case kv.LeaseGrantResponse:
 		o.note("%s is granted %d", client, r.TTL)

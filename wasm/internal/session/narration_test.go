@@ -2,11 +2,14 @@ package session
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/castaway-kv/castaway/internal/depth"
+	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raftsim/unit"
+	"github.com/castaway-kv/castaway/teach/raftplay"
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 
@@ -190,6 +193,23 @@ func TestStoryOmitsWhatChangesNothing(t *testing.T) {
 	})
 }
 
+func TestRepetitionsAreFolded(t *testing.T) {
+	withLab(t, func(l *lab) {
+		l.do(protocol.CmdExample, "3")
+		l.make("off pre-vote")
+		l.must(commandOf("flap 400ms S1 | S2 S3"))
+		l.goTo(6 * second)
+		l.checkSays("wins term 2", "More elections follow", "wins term")
+		l.checkOmits("…")
+
+		l.do(protocol.CmdExample, "1")
+		l.make("crash S1", "Ann type for i in {1..5}; do put n $i; done")
+		if notes := l.Story[len(l.Story)-1].Notes; len(notes) != 1 {
+			l.Errorf("five equal failures are told as %v", notes)
+		}
+	})
+}
+
 func TestInheritedWriteIsCommitted(t *testing.T) {
 	withLab(t, func(l *lab) {
 		l.openAt(2900, "at 1s client Ann@S1 put lunch pizza", "at 1.015s partition S1 > S2 S3", "at 1.03s crash S1")
@@ -247,6 +267,95 @@ func TestKeysThatLookLikeOurWording(t *testing.T) {
 		if got := l.Cluster.Members[0].Pair; !got.IsMissing {
 			l.Errorf("after the deletion, S1 shows %+v", got)
 		}
+	})
+}
+
+func TestDecisionsNameTheirValues(t *testing.T) {
+	withLab(t, func(l *lab) {
+		l.make("Ann type put a 1; del a; put a 9")
+		for compare, want := range map[string]string{
+			`version("a") = "1"`:  "holds: the version of a is 1.",
+			`version("a") = "2"`:  "fails, so nothing is written: the version of a is 1, not 2.",
+			`version("a") != "2"`: "holds: the version of a is 1, not 2.",
+			`version("a") != "1"`: "fails, so nothing is written: the version of a is 1.",
+			`mod("a") > "2"`:      "holds: the mod revision of a is 4, which is greater than 2.",
+			`create("a") < "2"`:   "fails, so nothing is written: the create revision of a is 4, not less than 2.",
+			`create("b") = "0"`:   "holds: b does not exist, so its create revision is 0.",
+			`value("b") = "1"`:    "fails, so nothing is written: b does not exist, so it has no value to compare.",
+			`value("a") > "10"`:   "holds: the value of a is 9, which is greater than 10 (values are compared byte by byte).",
+		} {
+			// Only the first of these goes through the log.
+			for _, branch := range []string{"put c 1", "get c"} {
+				l.make(fmt.Sprintf("Ann type txn --compare '%s' --then '%s'", compare, branch))
+				if step := fmt.Sprint(l.Story[len(l.Story)-1].Notes); strings.Count(step, "The compare "+want) != 1 {
+					l.Errorf("%s, then %s: got %s, want %q", compare, branch, step, want)
+				}
+			}
+		}
+
+		l.make("Ann type put k v --lease=$(lease grant 60 | cut -d' ' -f2)", "Ann type put k w --ignore-lease")
+		l.checkSays("The key k now belongs to lease")
+		l.checkOmits("leaves")
+		l.make("Ann type put k x")
+		l.checkSays("the key k leaves lease")
+	})
+}
+
+func TestUsersTextAppearsAsTyped(t *testing.T) {
+	withLab(t, func(l *lab) {
+		shown := func(text string) string {
+			l.do(protocol.CmdExample, "3")
+			l.make(fmt.Sprintf("client Ann@S1 put %s %[1]s", kv.Quote(text)), "client Ann@S1 get "+kv.Quote(text))
+			pair := l.Cluster.Members[0].Pair
+			entry := l.Members[0].Log[1]
+			return fmt.Sprint(l.transcript(), *pair, entry.Label, entry.ShortLabel, l.Cards, l.Requests, l.Store.Figures)
+		}
+
+		for _, text := range []string{"👩\u200d💻", "می\u200cروم", `C:\temp`} {
+			got := shown(text)
+			if !strings.Contains(got, "has read "+text+" = "+text) {
+				l.Errorf("%s is missing from %s", text, got)
+			}
+			if strings.Contains(strings.ReplaceAll(got, text, ""), `\`) {
+				l.Errorf("%s is escaped in %s", text, got)
+			}
+		}
+		for _, control := range []string{"\x1b", "\u202e", "\r"} {
+			if got := shown("a" + control + "b"); strings.Contains(got, control) {
+				l.Errorf("%q is not escaped in %q", control, got)
+			}
+		}
+	})
+}
+
+func TestElectionShowsItsMajority(t *testing.T) {
+	withLab(t, func(l *lab) {
+		for _, setup := range [][]string{nil, {"link latency 1ms..20ms"}, {"on etcd"}} {
+			hasMajority := func(f protocol.Frame) bool {
+				return slices.ContainsFunc(f.Cluster.Members, func(m raftplay.Member) bool {
+					return m.Tally != nil && m.Tally.Text == "3 of 5 votes" && m.Tally.Count == m.Tally.Quorum
+				})
+			}
+			if !slices.ContainsFunc(stopCase{setup: setup, moves: []string{"crash S1"}}.begin(l), hasMajority) {
+				l.Errorf("after %q, no stop shows the votes of the winner", setup)
+			}
+		}
+	})
+}
+
+func TestViolationBeforeTheVisit(t *testing.T) {
+	withLab(t, func(l *lab) {
+		l.make("off Quorum")
+		l.checkSays("That violates Committed Is Durable", "empty entry", "= S1 leads")
+		l.make("Ann type put lunch pizza")
+		l.checkSays("= Committed Is Durable is violated")
+	})
+}
+
+func TestFlapIsExplained(t *testing.T) {
+	withLab(t, func(l *lab) {
+		l.make("flap 100ms S1 | S2 S3 S4 S5")
+		l.checkSays("Each outage lasts 100ms, and the election timeout is 150ms to 300ms.", "has 1 of 5 on its side")
 	})
 }
 

@@ -33,7 +33,7 @@ var evidence = map[string][]string{
 	"compacted":    {"compacted revision 4", "| fast", "required revision has been compacted"},
 	"watch":        {"| pizza", "| sushi", "| tacos", "Wake Bob up"},
 	"lease":        {"lease of 10 s", "Wait 7 s", "wait 5 s", "so it extends them", "| pizza"},
-	"race":         {"SUCCESS", "FAILURE", "Bob expects revision 2"},
+	"race":         {"SUCCESS", "FAILURE", "the mod revision of lunch is 3, not 2"},
 	"create":       {"SUCCESS", "FAILURE"},
 	"timed-out":    {"deadline exceeded", "S1 says OK", "can’t know whether pizza takes effect", "| pizza"},
 	"lost-lock":    {"Ann holds the lock", "Ann’s lease expires", "Bob holds the lock", "doesn’t know it"},

@@ -26,7 +26,7 @@ func headlineOf(r *visit.Run, f *protocol.Frame, outcome string) raftplay.Note {
 	switch {
 	case v.Harm != nil:
 		return raftplay.Note{Text: describeHarm(w, v.Harm), Tone: raftplay.ToneHarm}
-	case v.Cause != nil:
+	case v.Cause != nil && !predatesVisit(r, v.Cause):
 		text := raftplay.NameProperty(v.Cause.Property) + " is violated"
 		if w.HasEnded() {
 			text += ", which ends this run"
@@ -42,6 +42,14 @@ func headlineOf(r *visit.Run, f *protocol.Frame, outcome string) raftplay.Note {
 		}
 	}
 	return raftplay.Note{Text: cmp.Or(describeLeaders(w), outcome, describeValues(w, f))}
+}
+
+// predatesVisit reports whether the lab's own cluster has violated a property before the visitor arrived, and nothing
+// has been written since. Such a violation concerns only the first leader's empty entry, so the story explains it.
+func predatesVisit(r *visit.Run, cause *protocol.Cause) bool {
+	w := r.World()
+	isEmpty := w.CommittedStore().Revision() <= 1
+	return r.IsOwn() && cause.Time < int64(visit.Opening) && isEmpty && !w.HasEnded()
 }
 
 func isLinearizable(v *protocol.Verdict) bool {

@@ -1,12 +1,12 @@
 package view
 
 import (
-	"cmp"
 	"strings"
 
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/display"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/teach/raftplay"
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
@@ -36,26 +36,18 @@ func linkStates(w *raftsim.World) (list []protocol.LinkState) {
 // between each pair of members. An fsync time or a latency is the middle of its range.
 func timingOf(w *raftsim.World, members []raftplay.Member) protocol.Timing {
 	config := w.Config()
-	average := func(r unit.Range) int64 { return int64(r.Min+r.Max) / 2 }
 	t := protocol.Timing{
-		Sync:        average(config.Disk.Sync),
+		Sync:        int64(display.Middle(config.Disk.Sync)),
 		MinElection: int64(config.Timing.Election.Min),
 		MaxElection: int64(config.Timing.Election.Max),
 		Heartbeat:   int64(config.Timing.Heartbeat),
 	}
 
-	usual := average(config.Network.Latency.Range)
-	changed := map[[2]int]int64{}
-	for _, v := range w.Inspector().Links() {
-		if v.Link != nil {
-			changed[[2]int{int(v.From), int(v.To)}] = average(v.Link.Latency.Range)
-		}
-	}
-
+	latency := display.Latencies(w)
 	for _, m := range members {
-		timing := protocol.MemberTiming{Name: m.Name, Sync: t.Sync * w.Member(raft.ID(m.ID)).Disk.Slow}
+		timing := protocol.MemberTiming{Name: m.Name, Sync: int64(display.SyncTime(w, raft.ID(m.ID)))}
 		for _, peer := range members {
-			timing.Latencies = append(timing.Latencies, cmp.Or(changed[[2]int{m.ID, peer.ID}], usual))
+			timing.Latencies = append(timing.Latencies, int64(latency(raft.ID(m.ID), raft.ID(peer.ID))))
 		}
 		t.Members = append(t.Members, timing)
 	}

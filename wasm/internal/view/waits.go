@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/castaway-kv/castaway/internal/english"
 	"github.com/castaway-kv/castaway/raft"
@@ -32,7 +31,7 @@ func markWaits(r *visit.Run, members []raftplay.Member) {
 			m.Tally = tallyVotes(r, &v, syncsLog)
 			m.Votes = 0 // the tally replaces it
 		case raft.Leader:
-			m.Tally = tallyCopies(r, &v)
+			m.Tally = cmp.Or(tallyWin(r, &v), tallyCopies(r, &v))
 		default:
 		}
 	}
@@ -41,15 +40,30 @@ func markWaits(r *visit.Run, members []raftplay.Member) {
 // tallyVotes counts the votes for a candidate. Its own vote does not count while isSaving is set, which means that the
 // fsync of that vote is in progress.
 func tallyVotes(r *visit.Run, candidate *raftsim.MemberView, isSaving bool) *raftplay.Tally {
-	hasVoted := func(id raft.ID) bool {
-		if id == candidate.ID && isSaving {
-			return false
-		}
-		return slices.Contains(candidate.Granted, id)
+	votes := len(candidate.Granted)
+	if isSaving && slices.Contains(candidate.Granted, candidate.ID) {
+		votes--
 	}
-	t := newTally(r, candidate, hasVoted)
-	t.Text = fmt.Sprintf("%d of %d votes", t.Count, t.Voters)
-	return t
+	return newTally(r, candidate, votes, "votes")
+}
+
+// tallyWin returns the votes with which a leader has won, until its first message arrives. Otherwise the tally would
+// vanish at the moment of the win, and the visitor would never see it reach the quorum.
+func tallyWin(r *visit.Run, leader *raftsim.MemberView) *raftplay.Tally {
+	w := r.World()
+	isAnnouncement := func(v raftsim.MessageView) bool {
+		m, ok := v.Message.(*raft.AppendEntries)
+		return ok && v.From == leader.ID && m.Term == leader.Term && !v.Lost
+	}
+	knowsLeader := func(f raft.FollowerState) bool {
+		follower := w.Member(f.ID)
+		return f.Incarnation != 0 || (follower.Leader == leader.ID && follower.Term == leader.Term)
+	}
+	isKnown := slices.ContainsFunc(leader.Followers, knowsLeader)
+	if isKnown || !slices.ContainsFunc(w.Inspector().InFlight(), isAnnouncement) {
+		return nil
+	}
+	return newTally(r, leader, r.Recorder().Quorum(len(leader.Members.Voters)), "votes")
 }
 
 // countedEntry returns the entry whose copies a leader counts, which is the next one that it can commit. If there is
@@ -79,33 +93,23 @@ func tallyCopies(r *visit.Run, leader *raftsim.MemberView) *raftplay.Tally {
 	}
 
 	confirmed := r.Recorder().ConfirmedVoters(&leader.State, entry.Index)
-	hasSaved := func(id raft.ID) bool { return slices.Contains(confirmed, id) }
-	t := newTally(r, leader, hasSaved)
-	t.Text = fmt.Sprintf("%d of %d copies of #%d confirmed", t.Count, t.Voters, entry.Index)
-	return t
+	return newTally(r, leader, len(confirmed), fmt.Sprintf("copies of #%d confirmed", entry.Index))
 }
 
-// newTally counts the voters that agree with a member. The result has no text yet.
-func newTally(r *visit.Run, member *raftsim.MemberView, agrees func(raft.ID) bool) *raftplay.Tally {
-	t := raftplay.Tally{Voters: len(member.Members.Voters)}
-	for _, id := range member.Members.Voters {
-		if agrees(id) {
-			t.Count++
-		}
-	}
-	t.Quorum = r.Recorder().Quorum(t.Voters)
-	return &t
+// newTally returns a tally in which count of a member's voters have agreed. noun says what is being counted.
+func newTally(r *visit.Run, member *raftsim.MemberView, count int, noun string) *raftplay.Tally {
+	voters := len(member.Members.Voters)
+	text := fmt.Sprintf("%d of %d %s", count, voters, noun)
+	return &raftplay.Tally{Count: count, Voters: voters, Quorum: r.Recorder().Quorum(voters), Text: text}
 }
 
 // activity is what a sender or a member is doing, as the predicate for one subject and for several.
 type activity struct{ singular, plural string }
 
-// does returns the activity for a predicate in the plural, such as "vote for %s". It forms the singular by adding an s
-// to the first word, so that must be a regular verb, and more words must follow.
-func does(format string, args ...any) activity {
-	plural := fmt.Sprintf(format, args...)
-	verb, rest, _ := strings.Cut(plural, " ")
-	return activity{verb + "s " + rest, plural}
+// does returns the activity for a regular verb, followed by the formatted rest of the predicate.
+func does(verb, format string, args ...any) activity {
+	rest := fmt.Sprintf(format, args...)
+	return activity{verb + "s " + rest, verb + " " + rest}
 }
 
 // clause says that some members or clients are doing the same.
@@ -175,51 +179,51 @@ func describeFlight(w *raftsim.World, v *raftsim.MessageView, to string) activit
 		return activity{"asks whether it could win (PreVote)", "ask whether they could win (PreVote)"}
 	case *raft.RequestPreVoteReply:
 		if m.Granted {
-			return does("tell %s that it could win", to)
+			return does("tell", "%s that it could win", to)
 		}
-		return does("say no to %s", to)
+		return does("say", "no to %s", to)
 	case *raft.RequestVote:
-		return does("ask for votes")
+		return does("ask", "for votes")
 	case *raft.RequestVoteReply:
 		if m.Granted {
-			return does("vote for %s", to)
+			return does("vote", "for %s", to)
 		}
-		return does("refuse to vote for %s", to)
+		return does("refuse", "to vote for %s", to)
 	case *raft.AppendEntries:
 		return describeAppend(w, v, m)
 	case *raft.AppendEntriesReply:
 		return describeAppendReply(w, v, m)
 	case *raft.InstallSnapshot:
-		return does("send a snapshot to %s", to)
+		return does("send", "a snapshot to %s", to)
 	case *raft.InstallSnapshotReply:
-		return does("confirm the snapshot")
+		return does("confirm", "the snapshot")
 	case *raft.ForwardProposal:
-		return does("forward a write to %s", to)
+		return does("forward", "a write to %s", to)
 	case *raft.ReadIndex:
 		if m.Query != "" {
-			return does("forward a request about a lease to %s", to)
+			return does("forward", "a request about a lease to %s", to)
 		}
-		return does("ask %s what is committed", to)
+		return does("ask", "%s what is committed", to)
 	case *raft.ReadIndexReply:
 		if m.Result != "" {
-			return does("answer %s", to)
+			return does("answer", "%s", to)
 		}
-		return does("tell %s to answer once it has applied %s", to, nameEntries(m.Index, m.Index))
+		return does("tell", "%s to answer once it has applied %s", to, nameEntries(m.Index, m.Index))
 	case *raft.TimeoutNow:
-		return does("tell %s to take over", to)
+		return does("tell", "%s to take over", to)
 	}
-	return does("send a message to %s", to)
+	return does("send", "a message to %s", to)
 }
 
 // describeClientFlight is describeFlight for a message between a client and a member.
 func describeClientFlight(v *raftsim.MessageView, to string) activity {
 	switch {
 	case v.From == 0: // a client sends it
-		return does("send a request to %s", to)
+		return does("send", "a request to %s", to)
 	case v.WatchResponse != nil:
-		return does("report a change to %s", to)
+		return does("report", "a change to %s", to)
 	}
-	return does("answer %s", to)
+	return does("answer", "%s", to)
 }
 
 // describeAppend says why a leader sends m, the message of v: to begin its term, to replicate entries, to confirm a
@@ -229,13 +233,13 @@ func describeAppend(w *raftsim.World, v *raftsim.MessageView, m *raft.AppendEntr
 	case len(m.Entries) == 1 && isFirstOfTerm(w, v.From, &m.Entries[0]):
 		return activity{"announces its win with an empty entry", "announce their wins with empty entries"}
 	case len(m.Entries) > 0:
-		return does("send %s", nameEntries(m.Entries[0].Index, m.Entries[len(m.Entries)-1].Index))
+		return does("send", "%s", nameEntries(m.Entries[0].Index, m.Entries[len(m.Entries)-1].Index))
 	case w.Member(v.From).Reads > 0:
 		return activity{"asks whether it still leads", "ask whether they still lead"}
 	case announcesCommit(w, v):
-		return does("say that #%d is committed", min(m.Commit, m.Prev.Index))
+		return does("say", "that #%d is committed", min(m.Commit, m.Prev.Index))
 	}
-	return does("send a heartbeat")
+	return does("send", "a heartbeat")
 }
 
 // isFirstOfTerm reports whether e is an uncommitted no-op of the leader's term. That is taken to be the entry with
@@ -262,15 +266,15 @@ func describeAppendReply(w *raftsim.World, v *raftsim.MessageView, m *raft.Appen
 	to := raft.Name(v.To)
 	switch {
 	case m.Term > receiver.Term:
-		return does("tell %s that it is term %d", to, m.Term)
+		return does("tell", "%s that it is term %d", to, m.Term)
 	case !m.Success && receiver.Role != raft.Leader:
-		return does("say no to %s", to)
+		return does("say", "no to %s", to)
 	case !m.Success:
-		return does("tell %s that the logs differ", to)
+		return does("tell", "%s that the logs differ", to)
 	case m.Match == m.Prev && receiver.Reads > 0: // it replies to a heartbeat, which a read is waiting for
-		return does("confirm that %s leads", to)
+		return does("confirm", "that %s leads", to)
 	}
-	return does("confirm entry #%d", m.Match)
+	return does("confirm", "entry #%d", m.Match)
 }
 
 // describeSave says what a member is waiting to have on its disk.
@@ -278,18 +282,18 @@ func describeSave(w *raftsim.World, id raft.ID) activity {
 	syncsLog, _ := w.Inspector().Syncs(id)
 	switch v := w.Member(id); {
 	case !syncsLog:
-		return does("save a snapshot")
+		return does("save", "a snapshot")
 	case v.Last.Index > v.Durable && v.Role == raft.Leader:
 		return activity{"saves its own copy", "save their own copies"}
 	case v.Last.Index > v.Durable:
-		return does("save %s", nameEntries(v.Durable+1, v.Last.Index))
+		return does("save", "%s", nameEntries(v.Durable+1, v.Last.Index))
 	case v.Role == raft.Candidate:
 		return activity{
 			fmt.Sprintf("starts term %d, and saves its own vote", v.Term),
 			fmt.Sprintf("start term %d, and save their own votes", v.Term),
 		}
 	case v.Vote != 0 && isCandidateIn(w, v.Vote, v.Term): // a member that restarts syncs too, and has an old vote
-		return does("save a vote for %s", raft.Name(v.Vote))
+		return does("save", "a vote for %s", raft.Name(v.Vote))
 	}
 	return activity{"waits for its disk", "wait for their disks"}
 }
