@@ -36,7 +36,8 @@ func staleQuotes(guide string, sources []string) (stale []string) {
 func TestFaultGuideQuotesTheSource(t *testing.T) {
 	var sources []string
 	for _, name := range repositoryFiles(t) {
-		isSimulator := path.Ext(name) == ".go" && (strings.HasPrefix(name, "raftsim/") || strings.HasPrefix(name, "fuzz/"))
+		folder, _, _ := strings.Cut(name, "/")
+		isSimulator := path.Ext(name) == ".go" && (folder == "raftsim" || folder == "fuzz")
 		if isSimulator || slices.Contains([]string{"web/src/lab/faults.ts", "wasm/internal/view/network.go"}, name) {
 			sources = append(sources, read(t, name))
 		}

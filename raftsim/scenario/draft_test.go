@@ -122,11 +122,11 @@ func TestDeclares(t *testing.T) {
 // No input may add a second line to a scenario, or come back as something else.
 func TestInputAtRefusesWhatItCannotSave(t *testing.T) {
 	for input, want := range map[Input]bool{
-		{"type", "Ann", "a\nrun 1s"}:    true,
-		{"wait", "", "1s"}:              true,
-		{"type", "Ann\nrun 1s\n#", "a"}: false,
-		{"type Ann", "", "a"}:           false,
-		{"", "", "a"}:                   false,
+		{"type", "Ann", "a\nrun 1s"}:                          true,
+		{"wait", "", "1s"}:                                    true,
+		{"type", "Ann\nrun 1s\n#", "a"}:                       false,
+		{"type Ann", "", "a"}:                                 false,
+		{"", "", "a"}:                                         false,
 		{"type", "Ann", strings.Repeat("a", MaxInputBytes+1)}: false,
 	} {
 		if st, ok := InputAt(unit.Second, input); ok != want {

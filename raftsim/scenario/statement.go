@@ -242,7 +242,8 @@ func (st Statement) Shortenings() iter.Seq[Statement] {
 	return func(yield func(Statement) bool) {
 		for from := 0; from < len(words) && st.Keyword != "rule"; from++ {
 			for until := from + 1; until <= min(from+maxDeleted, len(words)); until++ {
-				if !yield(Statement{Keyword: st.Keyword, args: joinWords(slices.Concat(words[:from], words[until:])...)}) {
+				fewer := slices.Concat(words[:from], words[until:])
+				if !yield(Statement{Keyword: st.Keyword, args: joinWords(fewer...)}) {
 					return
 				}
 			}

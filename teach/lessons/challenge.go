@@ -51,7 +51,8 @@ func buildChallenge(b *bugs.Bug) (*scenario.Scenario, error) {
 			hint(b.Violates+" means: "+check.Meaning(b.Violates)))
 	draft.Length = 60 * unit.Second
 	if example.Config().Benign {
-		draft = draft.With(hint("Tied elections are not the bug: timeouts are not random here. Make a member time out."))
+		draft = draft.With(
+			hint("Tied elections are not the bug: timeouts are not random here. Make a member time out."))
 	}
 
 	task, err := draft.WithoutKeywords("at").Parse()

@@ -133,7 +133,8 @@ func sandbox(s *scenario.Scenario) string {
 	}
 
 	if clients == nil {
-		clients = append(clients, scenario.NewStatement("client A B cas-counter counter think 100ms..300ms timeout 300ms"))
+		const busyClients = "client A B cas-counter counter think 100ms..300ms timeout 300ms"
+		clients = append(clients, scenario.NewStatement(busyClients))
 	}
 	return draft.With(clients...).With(sandboxSettings...).String()
 }

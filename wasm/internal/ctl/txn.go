@@ -343,7 +343,8 @@ func (c *call) parseTxnOptions() (etcdctl.Command, error) {
 	const invented = "etcdctl has no such options for txn, although some tutorials show them"
 	parsed, err := readCommand(options, c.args)
 	if err != nil {
-		return parsed, fail(exitBadArguments, "%w: %w", ErrUnlikeEtcd, err).explain("%s: see etcdctl help txn", invented)
+		return parsed, fail(exitBadArguments, "%w: %w", ErrUnlikeEtcd, err).
+			explain("%s: see etcdctl help txn", invented)
 	}
 
 	note := shell.Note{Text: invented + ", and can't express this transaction"}

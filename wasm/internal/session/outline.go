@@ -30,7 +30,8 @@ func outlineOf(draft scenario.Draft) *protocol.Outline {
 		_, isTimeout := l.Action.(action.Timeout)
 		startsCluster := isTimeout && l.At == 0
 		if l.IsInput() || (l.Action != nil && !startsCluster) {
-			o.LastActions = append(o.LastActions, display.Truncate(cmp.Or(l.Args(), nameInput(l.Input)), maxActionLength))
+			name := cmp.Or(l.Args(), nameInput(l.Input))
+			o.LastActions = append(o.LastActions, display.Truncate(name, maxActionLength))
 		}
 	}
 	o.LastActions = o.LastActions[max(0, len(o.LastActions)-maxActions):]

@@ -12,7 +12,8 @@ import (
 )
 
 // errOutcomeUnknown is the error for a write whose node has gone before it replied.
-var errOutcomeUnknown = fmt.Errorf("%w: the node has restarted, so the request may or may not have taken effect", ctl.ErrUnlikeEtcd)
+var errOutcomeUnknown = fmt.Errorf("%w: the node has restarted, so the request may or may not have taken effect",
+	ctl.ErrUnlikeEtcd)
 
 // Node is a ctl.Backend that exchanges the messages of package nodewire with a node. It is safe for concurrent use.
 type Node struct {

@@ -83,7 +83,9 @@ func newCast(sc *scenario.Scenario, lines []scenario.Statement, isLive bool) (c 
 
 // scriptedSenders returns those of clients that send a request in the scenario's own lines after the time prepared, in
 // the order of their first requests. It also counts those requests.
-func scriptedSenders(lines []scenario.Statement, clients []string, prepared unit.Time) (senders []string, requests int) {
+func scriptedSenders(
+	lines []scenario.Statement, clients []string, prepared unit.Time,
+) (senders []string, requests int) {
 	for _, l := range lines {
 		isOwnLine := !l.IsMove() && !l.IsFromShell()
 		sender := senderOf(l)
@@ -188,7 +190,8 @@ func (h host) Send(a action.Action) (unit.Time, error) {
 	l := h.scenario.ActionAt(s.At, a).WithComment(scenario.ShellComment)
 	isTooLarge := len(h.issued) == maxRequests || h.sentBytes+len(l.Args()) > maxSentBytes
 	if isTooLarge || s.At > unit.MaxDuration {
-		return 0, fmt.Errorf("%w: this run is too large for more requests: undo a move, or start over", ctl.ErrUnlikeEtcd)
+		return 0, fmt.Errorf("%w: this run is too large for more requests: undo a move, or start over",
+			ctl.ErrUnlikeEtcd)
 	}
 	// The run's text must reproduce the run, so refuse a request that could not be parsed again.
 	if _, err := h.scenario.ParseActionAt(s.At, l.Args()); err != nil {

@@ -249,7 +249,8 @@ func (r *Run) Extend(part *scenario.Scenario) error {
 	s := withoutShells(part)
 	lines := slices.DeleteFunc(s.draft.Timed, func(l scenario.Statement) bool { return l.At <= end })
 	actions := slices.DeleteFunc(config.Schedule, func(a action.Scheduled) bool { return a.At <= end })
-	s.draft.Timed = append(r.script.draft.Timed, lines...) //nolint:gocritic // a live run has no other use for the old one
+	r.script.draft.Timed = append(r.script.draft.Timed, lines...)
+	s.draft.Timed = r.script.draft.Timed
 	r.script = s
 	r.schedule = append(r.schedule, actions...)
 	r.addSteps(lines)
