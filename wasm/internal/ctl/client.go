@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -13,6 +14,7 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/watch"
 	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/reconfig"
 	"github.com/castaway-kv/castaway/wasm/internal/shell"
 )
 
@@ -92,8 +94,14 @@ const (
 	exitBadArguments  = 128
 )
 
-// ErrUnlikeEtcd begins every error that etcdctl itself would never print, such as one about a limit of this terminal.
+// ErrUnlikeEtcd begins each of the terminal's own errors, which etcdctl itself would never print.
 var ErrUnlikeEtcd = errors.New("castaway")
+
+// ownErrors are the errors that etcd doesn't have: those of this terminal, and those about the limits of our store.
+var ownErrors = []error{
+	ErrUnlikeEtcd, kv.ErrResponseTooLarge, kv.ErrResponseLost, kv.ErrTooExpensive, kv.ErrTooManyAlarms,
+	watch.ErrTooManyWatchers, reconfig.ErrTooManyMembers,
+}
 
 // exitError is an error with an exit status other than exitFailure, or with a note.
 type exitError struct {
@@ -175,7 +183,7 @@ func (c *call) run(ctx context.Context) int {
 		if note != (shell.Note{}) {
 			c.Note(note)
 		}
-		if errors.Is(err, ErrUnlikeEtcd) {
+		if slices.ContainsFunc(ownErrors, func(own error) bool { return errors.Is(err, own) }) {
 			c.Unsupported()
 		}
 	}

@@ -46,3 +46,16 @@ func TestMenuForcesChange(t *testing.T) {
 		}
 	})
 }
+
+// A limit that only Castaway has ends the command line, rather than letting it go on with an empty result.
+func TestOwnErrorStopsTheLine(t *testing.T) {
+	withLab(t, func(l *lab) {
+		l.do(protocol.CmdExample, "9")
+		l.make("Ann type id=$(member add S10); echo went $((1+1))")
+		l.checkSays("at most 9 members", "stopped, because")
+		l.checkOmits("went 2")
+
+		l.make("Ann type id=$(member remove S12); echo went $((1+2))")
+		l.checkSays("member not found", "went 3")
+	})
+}
