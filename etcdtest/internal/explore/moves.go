@@ -260,7 +260,8 @@ func (r *Run) compactBefore(m *message) {
 
 func (r *Run) compact(m *message, revision kv.Revision) {
 	r.execute(r.machine, operator, kv.CompactRequest{Revision: revision})
-	r.recordFault(&message{client: m.client}, fmt.Sprint("another program compacts the store up to revision ", revision))
+	title := fmt.Sprint("another program compacts the store up to revision ", revision)
+	r.recordFault(&message{client: m.client}, title)
 }
 
 // expire revokes a lease without telling its owner. cause is "" if its TTL is over.
