@@ -230,6 +230,8 @@ type Rule struct {
 	// Lesson is the name of its page.
 	Lesson string `json:"lesson"`
 	IsOn   bool   `json:"isOn"`
+	// IsAttacked is set if the rule is off, and the run begins with the known attack on it.
+	IsAttacked bool `json:"isAttacked"`
 }
 
 // Card is a client in the figure.

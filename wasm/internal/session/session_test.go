@@ -218,3 +218,31 @@ func TestTypographicWordPreventsAVerdict(t *testing.T) {
 		}
 	})
 }
+
+func TestRulesKnowTheirAttack(t *testing.T) {
+	withLab(t, func(l *lab) {
+		check := func(when string, want ...string) {
+			l.Helper()
+			var attacked []string
+			for _, rule := range l.Setup.Rules {
+				if rule.IsAttacked {
+					attacked = append(attacked, rule.Name)
+				}
+			}
+			if !slices.Equal(attacked, want) {
+				l.Errorf("%s, the attacked rules are %q, want %q", when, attacked, want)
+			}
+		}
+
+		l.make("off Quorum")
+		check("without moves")
+		for _, rule := range l.Setup.Rules {
+			l.do(protocol.CmdExample, rule.Name)
+			check("in the attack", rule.Name)
+			l.do(protocol.CmdOpen, l.do(protocol.CmdScenario, "").Text)
+			check("in the saved attack", rule.Name)
+			l.make("on " + rule.Name)
+			check("with the rule on")
+		}
+	})
+}

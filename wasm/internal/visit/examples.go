@@ -3,8 +3,10 @@ package visit
 import (
 	"embed"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
+	"sync"
 
 	"github.com/castaway-kv/castaway/raftsim/display"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
@@ -87,6 +89,22 @@ func Example(name string) (*scenario.Scenario, error) {
 		}
 	}
 	return s.join(shellLines{}).Parse()
+}
+
+// attackLines contains the timed lines of the attack on each rule, by the rule's name.
+var attackLines = sync.OnceValue(func() map[string][]scenario.Statement {
+	lines := map[string][]scenario.Statement{}
+	for _, rule := range ruleSwitches {
+		attack, _ := Example(rule.name) // every rule has one
+		lines[rule.name] = attack.Draft().Timed
+	}
+	return lines
+})
+
+// hasAttackOn reports whether the run begins with the known attack on a rule.
+func (r *Run) hasAttackOn(rule string) bool {
+	attack, own := attackLines()[rule], r.script.draft.Timed
+	return slices.EqualFunc(attack, own[:min(len(own), len(attack))], scenario.Statement.Equal)
 }
 
 // labClusterWith returns the script of the lab's cluster with the heading and the settings of changes. Their actions

@@ -86,6 +86,7 @@ func (r *Run) Rules() (list []protocol.Rule) {
 	for _, s := range ruleSwitches {
 		list = append(list, protocol.Rule{
 			Name: s.name, Text: s.text, Source: s.source, Effect: s.effect, Lesson: s.lesson, IsOn: !r.isOff(&s),
+			IsAttacked: r.isOff(&s) && r.hasAttackOn(s.name),
 		})
 	}
 	return list

@@ -488,6 +488,8 @@ export interface Rule {
   /** Lesson is the name of its page. */
   lesson: string;
   isOn: boolean;
+  /** IsAttacked is set if the rule is off, and the run begins with the known attack on it. */
+  isAttacked: boolean;
 }
 
 /** Line is a line of a command or of its output, which may have been printed Count times. */

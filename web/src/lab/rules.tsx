@@ -103,7 +103,7 @@ function rulesMenu(player: Player, { rules, options }: Setup): MenuPage {
 
 /** Says what is wrong with this cluster, and offers to exploit that. */
 export function Weakness({ player }: { player: Player }) {
-  const { rules, bug, isLive, description } = useFrame(player, "setup");
+  const { rules, bug, isLive } = useFrame(player, "setup");
   const isHarmed = useComputed(() => player.frame.value?.verdict.harm !== undefined).value;
   const isSound = useComputed(() => player.frame.value?.verdict.result === "linearizable").value;
   const hasGoals = useFrame(player, "goals").length > 0;
@@ -120,7 +120,7 @@ export function Weakness({ player }: { player: Player }) {
       run === player.saved.value && <p class="weakness good">With {name}, the same moves harm nobody.</p>
     );
 
-  const isAttacked = isHarmed || description.includes(`“${rule.name}”`);
+  const isAttacked = isHarmed || rule.isAttacked;
   return (
     <div class="weakness">
       {!isAttacked && (
