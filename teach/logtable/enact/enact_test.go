@@ -70,7 +70,7 @@ func TestKnownTables(t *testing.T) {
 // randomTable returns the logs of a practice position, with some copies of them or hidden logs added.
 func randomTable(t *testing.T, seed uint64) string {
 	rng := rand.New(rand.NewPCG(seed, 0))
-	p, err := logtable.Practice(logtable.Level(1+rng.IntN(int(logtable.HardestLevel))), seed)
+	p, err := logtable.Practice(logtable.Level(1+rng.IntN(int(logtable.HardestLevel))), logtable.Seed{Number: seed, IsBalanced: true})
 	if err != nil {
 		t.Fatal(err)
 	}
