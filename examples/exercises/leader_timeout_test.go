@@ -9,7 +9,7 @@ import (
 	"github.com/castaway-kv/castaway/etcdtest/faults"
 )
 
-// Win without hearing of it: a client retries a campaign that times out, and runs your transaction if the campaign
+// Win without knowing it: a client retries a campaign that times out, and runs your transaction if the campaign
 // fails. The client concedes if your transaction succeeds, and otherwise leads after all.
 func TestLeaderTimeout(t *testing.T) {
 	skipUnsolved(t) // remove this line, and correct the transaction

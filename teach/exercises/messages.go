@@ -54,6 +54,10 @@ func formatRequest(request kv.Request) string {
 	case kv.CompactRequest:
 		return "clear history"
 	case kv.TxnRequest:
+		if len(r.Success) == 0 && len(r.Compare) > 0 {
+			return "compare"
+		}
+
 		text := "nothing"
 		if len(r.Success) > 0 {
 			text = formatRequest(r.Success[0])
