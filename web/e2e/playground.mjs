@@ -78,9 +78,15 @@ export class Playground extends Site {
     await this.rest();
   }
 
+  /** Presses a button of the lab's header, which a phone has in its menu. */
+  async useTool(name) {
+    const isInMenu = (await this.page.locator("aside > .tabs").count()) > 0;
+    await this.choose(...(isInMenu ? ["Menu", name] : [name]));
+  }
+
   /** Plays a question to its answer. */
   async ask(title) {
-    await this.choose("Questions");
+    await this.useTool("Questions");
     await this.press(this.page.locator(".menu").getByRole("link", { name: title }));
     await this.rest();
   }
@@ -116,8 +122,7 @@ export class Playground extends Site {
 
   /** Shows Members, Space-time, Many runs or Scenario. */
   async show(view) {
-    if ((await this.button("Details").count()) > 0) await this.choose("Details", view);
-    else await this.choose(view);
+    await this.useTool(view);
   }
 
   /** Runs a text in the Scenario tab. */
@@ -129,7 +134,7 @@ export class Playground extends Site {
 
   /** Returns a link to this moment. */
   async share() {
-    await this.choose("Share");
+    await this.useTool("Share");
     const link = await this.page.getByRole("textbox", { name: "Link" }).inputValue();
     await this.key("Escape");
     return link;

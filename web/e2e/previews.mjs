@@ -52,7 +52,7 @@ async function questionPreview(browser, url, path) {
     bypassCSP: true, // for the style below
   });
   const lab = await new Playground(await context.newPage()).open(url);
-  const controls = ".lab-header, .rules, .controls, .command-line, .offers, .title button";
+  const controls = ".site-header, .site-footer, .rules, .controls, .command-line, .offers, .title button";
   await lab.page.addStyleTag({
     content: `${controls} { display: none !important } .lab { padding-top: 1rem }`,
   });

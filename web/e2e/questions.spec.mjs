@@ -28,7 +28,7 @@ test("a question's page plays it, and then hands over", main, async ({ page, p, 
 
 test("the menu plays a question, and its address leads back to it", async ({ page, p }) => {
   await p.open();
-  await p.choose("Questions");
+  await p.useTool("Questions");
   await audit(page, "the questions", ".menu");
   await p.key("Escape");
   await p.ask("Can a returning member depose the leader?");
@@ -46,7 +46,7 @@ test("the menu plays a question, and its address leads back to it", async ({ pag
 test("each question is answered within 20 seconds of the page's clock", sweep, async ({ page, p }) => {
   await page.setViewportSize({ width: 390, height: 664 });
   await p.open();
-  await p.choose("Questions");
+  await p.useTool("Questions");
   const links = page.locator(".menu .groups a");
   await expect(links).toHaveCount(20);
   p.frameTime = 50;
@@ -59,6 +59,6 @@ test("each question is answered within 20 seconds of the page's clock", sweep, a
     );
     await expect(p.headline()).toHaveText(question);
     await expect(page.locator(".answer")).toBeInViewport();
-    await p.choose("Questions");
+    await p.useTool("Questions");
   }
 });

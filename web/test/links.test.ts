@@ -1,6 +1,7 @@
 // Follows every link, anchor and image of the built site.
 import { readdirSync, readFileSync } from "node:fs";
 import { expect, test } from "vitest";
+import { isSourcePublic, sourceUrl } from "../src/shared/source";
 
 /** Below a sub-path, a link that is absolute or climbs too far leaves the site. */
 const site = new URL("https://site.invalid/castaway/");
@@ -11,7 +12,7 @@ const applications = /^(lab|lessons|bugs|terminal)\b/;
 /** Returns the dead links among files that are given by name and content. */
 function deadLinks(files: Map<string, string>): string[] {
   function isAlive(url: URL): boolean {
-    if (url.origin !== site.origin) return !url.href.includes("github.com/castaway-kv");
+    if (url.origin !== site.origin) return isSourcePublic || !url.href.startsWith(sourceUrl);
     const name = decodeURI(url.pathname).replace(/\/$/, "/index.html").replace(site.pathname, "");
     const content = files.get(name);
     if (content === undefined) return false;
@@ -47,7 +48,7 @@ test.each([
   ["href", "../#gone"],
   ["href", "/index.html"],
   ["href", "../../index.html"],
-  ["href", "https://github.com/castaway-kv/castaway"],
+  ...(isSourcePublic ? [] : [["href", sourceUrl]]),
   ["src", "gone.png"],
 ])("%s=%s is reported", (attribute, link) => {
   const files = new Map([

@@ -4,6 +4,7 @@ import { posix } from "node:path";
 import { fileURLToPath } from "node:url";
 import { imageMeta } from "image-meta";
 import type { DocsPage, SearchEntry, SearchKind } from "../../src/docs/types.ts";
+import { isSourcePublic, sourceUrl } from "../../src/shared/source.ts";
 import { escapeHtml } from "../subpages.ts";
 import { codeBlock, isLanguage } from "./code.ts";
 import { labUrl } from "./lab-link.ts";
@@ -16,9 +17,6 @@ const extension = (path: string) => posix.extname(path).slice(1);
 const rootGuides = ["CONTRIBUTING.md", "CHANGELOG.md", "SECURITY.md"];
 const isGuide = (path: string) => /^docs\/.*\.md$/.test(path) || rootGuides.includes(path);
 const isImage = (path: string) => /\.(png|gif|svg)$/.test(path);
-
-/** The site must be complete without the repository, so it never links there. */
-const repository = "https://github.com/castaway-kv/";
 
 /** How much of a linked file is shown, and how much of a linked folder's files together. */
 const maxSourceBytes = 50_000;
@@ -71,7 +69,7 @@ function resolverIn(folder: string, wanted: Set<string>): Resolver {
   };
   return {
     url(href) {
-      if (href.startsWith(repository)) return "";
+      if (!isSourcePublic && href.startsWith(sourceUrl)) return "";
       const path = /^(#|\w+:)/.test(href) ? undefined : find(href);
       if (!path) return href;
 

@@ -1,6 +1,6 @@
 import { symptoms } from "../engine/bugs";
 import { pageUrl } from "../shared/site";
-import { SiteHeader } from "../shared/site-header";
+import { SiteFooter, SiteHeader } from "../shared/site-header";
 import { GalleryLead, SourceNames } from "./sources";
 import { narratives } from "./texts";
 
@@ -8,7 +8,7 @@ import { narratives } from "./texts";
 export function Gallery() {
   return (
     <>
-      <SiteHeader current="bugs" />
+      <SiteHeader current="Learn" />
       <main class="gallery">
         <h1>{narratives.length} known bugs</h1>
         <GalleryLead />
@@ -33,6 +33,7 @@ export function Gallery() {
           </section>
         ))}
       </main>
+      <SiteFooter />
     </>
   );
 }

@@ -11,7 +11,7 @@ import { RevisionsFigure } from "../shared/figure/revisions";
 import { Scene } from "../shared/figure/scene";
 import { StoreFigure } from "../shared/figure/store";
 import { pageUrl, rulesUrl } from "../shared/site";
-import { SiteHeader } from "../shared/site-header";
+import { SiteFooter, SiteHeader } from "../shared/site-header";
 import { TermLink } from "../shared/term-link";
 import { MemberRow } from "./member-row";
 import { Sources } from "./sources";
@@ -35,7 +35,7 @@ export function BugPage({ name, page }: { name: string; page: Page }) {
   };
   return (
     <>
-      <SiteHeader current="bugs" />
+      <SiteHeader current="Learn" />
       <main class={`bug of-${page.figure}`}>
         <section class="bug-summary">
           <div class="bug-heading">
@@ -70,6 +70,7 @@ export function BugPage({ name, page }: { name: string; page: Page }) {
         <Sources bug={name} />
         <EmbedButton title={page.title} />
       </main>
+      <SiteFooter />
     </>
   );
 }

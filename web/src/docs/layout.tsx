@@ -1,5 +1,5 @@
 // The frame of a page of the documentation. It is rendered only at build time; start.tsx adds the behaviour.
-import { SiteHeader } from "../shared/site-header";
+import { SiteFooter, SiteHeader } from "../shared/site-header";
 import type { DocsPage, Link, NavSection, Section } from "./types";
 
 export function DocsLayout({ page, navigation }: { page: DocsPage; navigation: NavSection[] }) {
@@ -14,7 +14,7 @@ export function DocsLayout({ page, navigation }: { page: DocsPage; navigation: N
       <a class="skip-link" href="#docs-main">
         Skip to the text
       </a>
-      <SiteHeader current="docs" />
+      <SiteHeader current="Docs" />
       <div class="docs">
         <Sidebar navigation={navigation} current={current} />
         <main id="docs-main">
@@ -40,6 +40,7 @@ export function DocsLayout({ page, navigation }: { page: DocsPage; navigation: N
           </nav>
         )}
       </div>
+      <SiteFooter />
     </>
   );
 }

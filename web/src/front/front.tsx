@@ -3,7 +3,7 @@ import { Scene, type SceneProps } from "../shared/figure/scene";
 import { Icon, type IconName, type Target } from "../shared/figure/targets";
 import { type Player, pictureAt } from "../shared/player";
 import { pageUrl } from "../shared/site";
-import { SiteHeader } from "../shared/site-header";
+import { SiteFooter, SiteHeader } from "../shared/site-header";
 import { SiteLinks } from "./site-links";
 
 /** What the page shows until the engine has arrived. It is the same as the engine's first frame. */
@@ -46,6 +46,7 @@ export function FrontPage({ player }: { player?: Player }) {
         </div>
         <SiteLinks />
       </main>
+      <SiteFooter />
     </>
   );
 }

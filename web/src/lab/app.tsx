@@ -4,6 +4,7 @@ import { downloads } from "../engine/load";
 import { EngineStopped } from "../shared/engine-stopped";
 import { classes } from "../shared/figure/logs";
 import { type Player, useFrame, waitsAtStop } from "../shared/player";
+import { SiteFooter } from "../shared/site-header";
 import { useMediaQuery } from "../shared/size";
 import { screenBlanked } from "../shared/theme";
 import { CommandLine } from "./command-line";
@@ -44,6 +45,7 @@ export function App({ player }: { player: Player }) {
       ) : (
         <Loading question={questions.find((q) => q.name === questionInAddress())} />
       )}
+      {!urlParams.embed && <SiteFooter />}
       <Notices player={player} />
       <EngineStopped player={player} onRestart={startAgain} />
       <DropZone player={player} />
@@ -68,7 +70,7 @@ function Lab({ player }: { player: Player }) {
 
   return (
     <div class={classes("lab", !hasStory && "wide", embed !== null && "embedded")}>
-      {!embed && <Header player={player} />}
+      {!embed && <Header player={player} hasTools={!hasTabs} />}
       <main class={current === "Many runs" ? "many-runs" : undefined}>
         {embed && <ViewTabs />}
         {current === "Many runs" ? (
@@ -97,7 +99,7 @@ function Lab({ player }: { player: Player }) {
         )}
       </main>
       <aside>
-        {hasTabs && <PhoneTabs />}
+        {hasTabs && <PhoneTabs player={player} />}
         {current !== "Many runs" && <Title player={player} isVisible={hasTitle} />}
         {hasStory && shows("Story") && <Task player={player} />}
         {hasStory && shows("Story") && <Story player={player} />}

@@ -1,10 +1,10 @@
 import { Icon } from "../shared/figure/targets";
 import type { Player } from "../shared/player";
-import { docsUrl, pageUrl } from "../shared/site";
+import { SiteHeader } from "../shared/site-header";
 import { chooseTheme, presenter, type Theme, theme, togglePresenter } from "../shared/theme";
 import { Tabs } from "./controls";
 import { shortcuts } from "./keys";
-import { MenuButton, type MenuPage } from "./menu";
+import { type Items, MenuButton, openMenu } from "./menu";
 import { openExample, returnToRun } from "./open";
 import { questionMenu } from "./question-menu";
 import { RecentRuns } from "./recent-runs";
@@ -12,30 +12,26 @@ import { previousVisit } from "./saved-visit";
 import { openShareMenu } from "./share";
 import { onStage, pane, type View, view, views } from "./state";
 import { isShown } from "./url-params";
-export function Header({ player }: { player: Player }) {
+
+/** A phone has no room for the lab's tools, so PhoneTabs offers them instead. */
+export function Header({ player, hasTools }: { player: Player; hasTools: boolean }) {
+  if (!hasTools) return <SiteHeader current="Lab" />;
   return (
-    <header class="lab-header">
-      <a class="brand" href={pageUrl("front")}>
-        cas<b>taway</b>
-      </a>
-      <nav class="row">
-        <ViewTabs />
-        <MenuButton class="text end" page={() => questionMenu(player)}>
-          Questions
-        </MenuButton>
-        <button
-          type="button"
-          class="button"
-          aria-haspopup="dialog"
-          onClick={(event) => openShareMenu(player, event.currentTarget)}
-        >
-          Share
-        </button>
-        <MenuButton label="Menu" page={() => siteMenu(player)}>
-          <Icon name="menu" />
-        </MenuButton>
-      </nav>
-    </header>
+    <SiteHeader current="Lab">
+      <ViewTabs />
+      <MenuButton page={() => questionMenu(player)}>Questions</MenuButton>
+      <button
+        type="button"
+        class="text"
+        aria-haspopup="dialog"
+        onClick={(event) => openShareMenu(player, event.currentTarget)}
+      >
+        Share
+      </button>
+      <MenuButton label="Menu" page={() => ({ title: "The lab", items: labItems(player) })}>
+        <Icon name="menu" />
+      </MenuButton>
+    </SiteHeader>
   );
 }
 
@@ -49,7 +45,7 @@ export function ViewTabs() {
 }
 
 /** A phone has room for one thing below the figure. */
-export function PhoneTabs() {
+export function PhoneTabs({ player }: { player: Player }) {
   // The cluster has the tab of the pane that is on the stage.
   const panes = ["Story", "Logs", "Store", "Rules"] as const;
   const labelOf = (name: typeof pane.value) => (name === onStage.value ? "Cluster" : name);
@@ -57,12 +53,17 @@ export function PhoneTabs() {
     pane.value = panes.find((name) => labelOf(name) === label) ?? "Story";
     show("Cluster");
   };
-  const details = () => ({
-    title: "Details",
-    items: views
-      .slice(1)
-      .filter(isShown)
-      .map((label) => ({ label, run: () => show(label) })),
+  const menu = () => ({
+    title: "The lab",
+    items: [
+      ...views
+        .slice(1)
+        .filter(isShown)
+        .map((label) => ({ label, run: () => show(label) })),
+      { label: "Questions", run: () => openMenu(questionMenu(player)), staysOpen: true, separator: true },
+      { label: "Share", run: () => openShareMenu(player), staysOpen: true },
+      ...labItems(player),
+    ],
   });
   return (
     <Tabs
@@ -70,14 +71,14 @@ export function PhoneTabs() {
       chosen={view.value === "Cluster" ? labelOf(pane.value) : ""}
       onPick={choose}
     >
-      <MenuButton class={view.value === "Cluster" ? "" : "chosen"} page={details}>
-        Details
+      <MenuButton class={view.value === "Cluster" ? "" : "chosen"} page={menu}>
+        Menu
       </MenuButton>
     </Tabs>
   );
 }
 
-function siteMenu(player: Player): MenuPage {
+function labItems(player: Player): Items {
   const themeItem = (value: Theme, label: string) => ({
     label,
     checked: theme.value === value,
@@ -89,22 +90,14 @@ function siteMenu(player: Player): MenuPage {
     themeItem("dark", "Dark"),
     { label: "Projector", checked: presenter.value, run: togglePresenter, separator: true },
   ];
-  return {
-    title: "Castaway",
-    items: [
-      { label: "Start over", run: () => openExample(player, 5) },
-      previousVisit() !== undefined && {
-        label: "Back to your run",
-        run: () => returnToRun(player, previousVisit()),
-      },
-      { label: "Recent runs", submenu: [], content: <RecentRuns player={player} /> },
-      { label: "Learn", hint: "invent Raft and compare-and-swap", href: pageUrl("lessons"), separator: true },
-      { label: "Terminal", hint: "a node that keeps your data", href: pageUrl("terminal") },
-      { label: "Bugs", href: pageUrl("bugs") },
-      docsUrl() !== "" && { label: "Docs", href: docsUrl("learn/playground") },
-      { label: "Test your own", href: pageUrl("front", "test") },
-      { label: "Theme", submenu: themes, separator: true },
-      { label: "Keyboard", submenu: shortcuts.map(([label, , hint]) => ({ label, hint })) },
-    ],
-  };
+  return [
+    { label: "Start over", run: () => openExample(player, 5) },
+    previousVisit() !== undefined && {
+      label: "Back to your run",
+      run: () => returnToRun(player, previousVisit()),
+    },
+    { label: "Recent runs", submenu: [], content: <RecentRuns player={player} /> },
+    { label: "Theme", submenu: themes, separator: true },
+    { label: "Keyboard", submenu: shortcuts.map(([label, , hint]) => ({ label, hint })) },
+  ];
 }

@@ -38,7 +38,7 @@ const setBug = (player: Player, text: string) => player.request({ kind: "setBug"
 export function Rules({ player }: { player: Player }) {
   const setup = useFrame(player, "setup");
   return (
-    <footer class="rules">
+    <section class="rules" aria-label="Raft’s rules">
       <b class="desk">Raft’s rules</b>
       {setup.rules.map(({ name, text, source, isOn }) => (
         <button
@@ -61,7 +61,7 @@ export function Rules({ player }: { player: Player }) {
             ? "More rules"
             : "No PreVote"}
       </MenuButton>
-    </footer>
+    </section>
   );
 }
 

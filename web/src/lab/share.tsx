@@ -11,7 +11,7 @@ import { draft } from "./state";
 import { isShown } from "./url-params";
 
 /** Opens the menu with a link to this moment of the run. */
-export async function openShareMenu(player: Player, element: Element): Promise<void> {
+export async function openShareMenu(player: Player, element?: Element): Promise<void> {
   const { link, problem } = await player.send({ kind: "share" });
   const time = player.frame.value?.time ?? 0;
   const picture = document.querySelector<SVGSVGElement>(".stage .f-scene > svg");

@@ -2,7 +2,7 @@
 import type { ComponentChildren, RefObject } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { Icon, type IconName } from "../shared/figure/targets";
-import { pageUrl } from "../shared/site";
+import { SiteFooter, SiteHeader } from "../shared/site-header";
 import { presenter } from "../shared/theme";
 import { useShortcuts } from "./shortcuts";
 
@@ -42,7 +42,7 @@ interface FrameProps {
   /** Where the learner is in the course. */
   position: string;
   title: string;
-  /** The links at the right of the header. */
+  /** The lesson's tools in the header. */
   controls?: ComponentChildren;
   /** The story below the title. */
   children: ComponentChildren;
@@ -68,34 +68,32 @@ export function Frame(props: FrameProps) {
 
   const [sentence, tone] = props.keySentence;
   return (
-    <div class="invent">
-      <header class="site-header">
-        <a class="brand" href={pageUrl("front")}>
-          cas<b>taway</b>
-        </a>
-        <a class="back" href={pageUrl("lessons")} title="All lessons">
-          {props.position}
-        </a>
-        <div class="controls">{props.controls}</div>
-      </header>
-      <main>
-        <div class="story" ref={story}>
-          {/* biome-ignore lint/a11y/noNoninteractiveTabindex: it can scroll. */}
-          <section class="story-text" aria-label="The lesson" aria-live="polite" tabIndex={0}>
-            <h1>{props.title}</h1>
-            {props.children}
+    <>
+      <SiteHeader current="Learn">
+        {props.position}
+        {props.controls}
+      </SiteHeader>
+      <div class="invent">
+        <main>
+          <div class="story" ref={story}>
+            {/* biome-ignore lint/a11y/noNoninteractiveTabindex: it can scroll. */}
+            <section class="story-text" aria-label="The lesson" aria-live="polite" tabIndex={0}>
+              <h1>{props.title}</h1>
+              {props.children}
+            </section>
+            <Buttons actions={actions} />
+          </div>
+          <section class={`story-stage ${props.stageClass ?? ""}`} aria-label="The run">
+            <p class={`story-key ${tone}`} role="status">
+              {sentence}
+            </p>
+            {props.figure}
           </section>
-          <Buttons actions={actions} />
-        </div>
-        <section class={`story-stage ${props.stageClass ?? ""}`} aria-label="The run">
-          <p class={`story-key ${tone}`} role="status">
-            {sentence}
-          </p>
-          {props.figure}
-        </section>
-      </main>
-      {props.strip}
-    </div>
+        </main>
+        {props.strip}
+      </div>
+      <SiteFooter />
+    </>
   );
 }
 

@@ -1,5 +1,5 @@
 import { endingUrl, pageUrl, rulesUrl } from "../shared/site";
-import { SiteHeader } from "../shared/site-header";
+import { SiteFooter, SiteHeader } from "../shared/site-header";
 import { termClass } from "../shared/term";
 import { casTrack, exercises, ownTaskUrl, raftTrack } from "./course";
 import { coreLessons, lessons } from "./lessons";
@@ -42,7 +42,7 @@ export function Overview({ unknownName }: { unknownName: string }) {
   );
   return (
     <>
-      <SiteHeader current="lessons" />
+      <SiteHeader current="Learn" />
       <main class="overview">
         <div class="head">
           <div>
@@ -94,6 +94,7 @@ export function Overview({ unknownName }: { unknownName: string }) {
           ))}
         </div>
       </main>
+      <SiteFooter />
     </>
   );
 }

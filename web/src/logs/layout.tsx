@@ -8,7 +8,7 @@ import { copyToClipboard } from "../shared/download";
 import { FittedLogTable } from "../shared/figure/log-table";
 import type { TableDrawing, TableLayout } from "../shared/figure/log-table-layout";
 import { Icon } from "../shared/figure/targets";
-import { pageUrl } from "../shared/site";
+import { SiteFooter, SiteHeader } from "../shared/site-header";
 import { useMediaQuery } from "../shared/size";
 import { address, urlOf } from "./address";
 
@@ -40,29 +40,32 @@ export function Layout({ children, actions, bar, tools, drawing, overlay, below,
   }, []);
 
   return (
-    <div class="invent tables">
+    <>
       <Header />
-      <main aria-busy={isBusy}>
-        <section class="story-stage" aria-label="The table">
-          <div class="panel">
-            <div class="bar">{bar}</div>
-            {drawing && <FittedLogTable drawing={drawing} overlay={overlay} isHeightFree={hasOneColumn} />}
-            {tools}
+      <div class="invent tables">
+        <main aria-busy={isBusy}>
+          <section class="story-stage" aria-label="The table">
+            <div class="panel">
+              <div class="bar">{bar}</div>
+              {drawing && <FittedLogTable drawing={drawing} overlay={overlay} isHeightFree={hasOneColumn} />}
+              {tools}
+            </div>
+            {below}
+          </section>
+          <div class="story">
+            {/* biome-ignore lint/a11y/noNoninteractiveTabindex: it can scroll. */}
+            <div class="story-text" ref={text} tabIndex={0}>
+              {children}
+            </div>
+            <Buttons actions={actions} />
           </div>
-          {below}
-        </section>
-        <div class="story">
-          {/* biome-ignore lint/a11y/noNoninteractiveTabindex: it can scroll. */}
-          <div class="story-text" ref={text} tabIndex={0}>
-            {children}
-          </div>
-          <Buttons actions={actions} />
-        </div>
-      </main>
-      <footer>
-        <p>{assumptions} Every run comes from the simulator.</p>
-      </footer>
-    </div>
+        </main>
+        <aside class="assumptions">
+          <p>{assumptions} Every run comes from the simulator.</p>
+        </aside>
+      </div>
+      <SiteFooter />
+    </>
   );
 }
 
@@ -74,25 +77,25 @@ function Header() {
   const isAsking = practice !== undefined || homework !== undefined;
   const [isSharing, setSharing] = useState(false);
   return (
-    <header class="site-header">
-      <a class="brand" href={pageUrl("front")}>
-        cas<b>taway</b>
-      </a>
-      <span class="wide">Start from a table of logs</span>
-      {homework === undefined && (
-        <>
-          <a class="link" href={urlOf(isAsking ? { t: "" } : { practice: "1" })}>
-            {isAsking ? "Enter a table" : "Practise"}
-          </a>
-          <button type="button" class="link" onClick={() => setSharing(true)}>
-            Share
-          </button>
-        </>
-      )}
-      <Dialog open={isSharing} title="Share" onClose={() => setSharing(false)}>
-        <LinkBox label="This link opens what you see now" url={urlOf(address.value)} />
-      </Dialog>
-    </header>
+    <>
+      <SiteHeader current="Learn">
+        {homework === undefined && (
+          <>
+            <a class="link-button" href={urlOf(isAsking ? { t: "" } : { practice: "1" })}>
+              {isAsking ? "Enter a table" : "Practise"}
+            </a>
+            <button type="button" class="link-button" onClick={() => setSharing(true)}>
+              Share
+            </button>
+          </>
+        )}
+      </SiteHeader>
+      <div class="tables">
+        <Dialog open={isSharing} title="Share" onClose={() => setSharing(false)}>
+          <LinkBox label="This link opens what you see now" url={urlOf(address.value)} />
+        </Dialog>
+      </div>
+    </>
   );
 }
 

@@ -7,7 +7,7 @@ import { DamagedLink } from "../shared/homework-link";
 import { Marked } from "../shared/prose";
 import { SavedWork } from "../shared/saved-work";
 import { pageUrl, rulesUrl, setAddress } from "../shared/site";
-import { SiteHeader } from "../shared/site-header";
+import { SiteFooter, SiteHeader } from "../shared/site-header";
 import { type Answer, Answers, markOf } from "./answers";
 import { BlankLine } from "./blank";
 import { blanks, sheet } from "./sheet";
@@ -66,7 +66,7 @@ function RulesPage({ link }: { link: URLSearchParams }) {
   const matches = answers.list.filter((a) => markOf(a.state.value) === "same").length;
   return (
     <>
-      <SiteHeader current="lessons" />
+      <SiteHeader current="Learn" />
       <main class="write">
         <form onSubmit={submit}>
           <h1>Write Figure 2</h1>
@@ -110,6 +110,7 @@ function RulesPage({ link }: { link: URLSearchParams }) {
         </form>
         <Verdicts answers={answers} />
       </main>
+      <SiteFooter />
     </>
   );
 }

@@ -1,5 +1,5 @@
 // A link that mail has damaged must never open a different task, because the student would solve it and get no marks.
-import { SiteHeader } from "./site-header";
+import { SiteFooter, SiteHeader } from "./site-header";
 
 /**
  * Whether a link was meant to open homework but has no valid seed. Besides the seed itself, the parameter's name can be
@@ -18,7 +18,7 @@ export function hasDamagedSeed(link: URLSearchParams, prefix = ""): boolean {
 export function DamagedLink() {
   return (
     <>
-      <SiteHeader />
+      <SiteHeader current="Learn" />
       <main class="damaged-link">
         <div role="alert">
           <h1>This link is damaged or outdated</h1>
@@ -28,6 +28,7 @@ export function DamagedLink() {
           </p>
         </div>
       </main>
+      <SiteFooter />
     </>
   );
 }

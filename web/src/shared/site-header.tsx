@@ -1,33 +1,52 @@
-import { docsUrl, type Page, pageUrl } from "./site";
+import type { ComponentChildren } from "preact";
+import { docsUrl, pageUrl } from "./site";
+import { isSourcePublic, sourceUrl } from "./source";
 
-/** The navigation header of all pages. */
-export function SiteHeader({ current }: { current?: Page | "docs" }) {
-  const link = (page: Page | "docs", text: string) => (
-    <a
-      href={page === "docs" ? docsUrl() : pageUrl(page)}
-      aria-current={current === page ? "page" : undefined}
-    >
-      {text}
-    </a>
-  );
+/** The header of every page. `children` are the page's own tools, which appear next to the site's name. */
+export function SiteHeader(props: { current?: "Learn" | "Lab" | "Docs"; children?: ComponentChildren }) {
+  const links = {
+    Learn: pageUrl("lessons"),
+    Lab: pageUrl("lab"),
+    Testing: pageUrl("front", "test"),
+    Docs: docsUrl(),
+    Source: isSourcePublic ? sourceUrl : "",
+  };
   return (
     <header class="site-header">
       <a class="brand" href={pageUrl("front")}>
         cas<b>taway</b>
       </a>
-      <nav>
-        {link("lessons", "Learn")}
-        {link("terminal", "Terminal")}
-        {link("lab", "Lab")}
-        <a class="wide" href={pageUrl("logs")}>
-          Logs
-        </a>
-        {link("bugs", "Bugs")}
-        {docsUrl() && link("docs", "Docs")}
-        <a class="wide" href={pageUrl("front", "test")}>
-          Test your own
-        </a>
-      </nav>
+      {props.children && <div class="page-tools">{props.children}</div>}
+      <Links label="Site" links={links} current={props.current} />
     </header>
+  );
+}
+
+/** The footer of every page. If a page fills the window, the footer lies just below it. */
+export function SiteFooter() {
+  const links = {
+    Install: docsUrl("install"),
+    Terminal: pageUrl("terminal"),
+    Changelog: docsUrl("changelog"),
+  };
+  return (
+    <footer class="site-footer">
+      <p>Apache 2.0. No accounts, cookies, or telemetry. Not affiliated with etcd or the CNCF.</p>
+      <Links label="More pages" links={links} />
+    </footer>
+  );
+}
+
+/** Lists links by name, leaving out those whose URL is "". */
+function Links(props: { label: string; links: Record<string, string>; current?: string | undefined }) {
+  const links = Object.entries(props.links).filter(([, url]) => url !== "");
+  return (
+    <nav aria-label={props.label}>
+      {links.map(([name, url]) => (
+        <a key={name} href={url} aria-current={name === props.current ? "true" : undefined}>
+          {name}
+        </a>
+      ))}
+    </nav>
   );
 }

@@ -2,7 +2,7 @@ import { useEffect, useRef } from "preact/hooks";
 import type { State } from "../engine/shell";
 import { Input } from "../shared/command-input";
 import { pageUrl } from "../shared/site";
-import { SiteHeader } from "../shared/site-header";
+import { SiteFooter, SiteHeader } from "../shared/site-header";
 import { StoreState } from "./figures";
 import type { Guide } from "./guide";
 import { type Outcome, recipes } from "./recipes";
@@ -22,7 +22,7 @@ export function TerminalPage({ session }: { session: Session }) {
   };
   return (
     <>
-      <SiteHeader current="terminal" />
+      <SiteHeader />
       <main class="terminal-page">
         <div class="intro">
           <h1>etcd in your browser</h1>
@@ -56,6 +56,7 @@ export function TerminalPage({ session }: { session: Session }) {
           onPick={(revision) => type(`etcdctl get "" --prefix --rev=${revision}`)}
         />
       </main>
+      <SiteFooter />
     </>
   );
 }

@@ -2,7 +2,7 @@ import { useEffect, useState } from "preact/hooks";
 import type { Reply } from "../../engine/task-types";
 import { callTasks } from "../../engine/tasks";
 import { toBase64 } from "../../shared/base64";
-import { SiteHeader } from "../../shared/site-header";
+import { SiteFooter, SiteHeader } from "../../shared/site-header";
 import { ownTaskUrl } from "../course";
 import { savedPlace } from "../saved-place";
 import { decodeTask, encodeTask, maxTaskBytes } from "./link";
@@ -35,7 +35,7 @@ export function OwnTask({ encoded, link }: { encoded: string; link: URLSearchPar
   };
   return (
     <>
-      <SiteHeader current="lessons" />
+      <SiteHeader current="Learn" />
       <main class="overview c-chooser">
         <h1>Your own exercise</h1>
         <p>
@@ -49,6 +49,7 @@ export function OwnTask({ encoded, link }: { encoded: string; link: URLSearchPar
           <code>castaway exercises counter</code>.
         </p>
       </main>
+      <SiteFooter />
     </>
   );
 }

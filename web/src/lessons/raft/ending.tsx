@@ -1,5 +1,5 @@
 import { pageUrl, rulesUrl } from "../../shared/site";
-import { SiteHeader } from "../../shared/site-header";
+import { SiteFooter, SiteHeader } from "../../shared/site-header";
 import { coreLessons, lessons } from "../lessons";
 import { savedAttack } from "../progress";
 import { useShortcuts } from "../shortcuts";
@@ -11,7 +11,7 @@ export function Ending() {
   useShortcuts({});
   return (
     <>
-      <SiteHeader current="lessons" />
+      <SiteHeader current="Learn" />
       <main class="ending">
         <h1>Your algorithm: Raft</h1>
         <ol>
@@ -39,6 +39,7 @@ export function Ending() {
           </a>
         </nav>
       </main>
+      <SiteFooter />
     </>
   );
 }
