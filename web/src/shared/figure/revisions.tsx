@@ -18,6 +18,8 @@ interface Grid {
 
 interface Props {
   revisions: Revisions;
+  /** The width to lay out for, instead of the measured one. The drawing is then scaled to fit its box. */
+  width?: number;
   /** If set, each revision's column is a button that calls it. */
   onPick?: ((revision: number) => void) | undefined;
   /** Lets the user point at a version to see its fields. A revision is then picked by its pill. */
@@ -39,7 +41,8 @@ const minPitch = 25;
 export function RevisionsFigure(props: Props) {
   const { revisions, onPick, detailed = false, maxHeight = Number.POSITIVE_INFINITY, lanes = [] } = props;
   const ref = useRef<HTMLDivElement>(null);
-  const { width: wholeWidth } = useSize(ref, { width: 800, height: 0 });
+  const measured = useSize(ref, { width: 800, height: 0 });
+  const wholeWidth = props.width ?? measured.width;
   const { current, compacted = 0, markers = [] } = revisions;
   const narrow = wholeWidth < (detailed ? 480 : 600);
   const size = narrow ? 13 : 16;
@@ -50,7 +53,7 @@ export function RevisionsFigure(props: Props) {
   // Spare columns keep the first steps of a run from rescaling the figure.
   const minColumns = hasFields ? (narrow ? 3 : 6) : narrow ? 6 : 8;
   const columns = Math.min(
-    Math.max(current - revisions.first + 1, minColumns),
+    Math.max(current - revisions.first + 1, props.width ? 1 : minColumns),
     Math.max(
       1,
       Math.floor((width - left) / Math.max(detailed && !narrow ? 56 : 34, pillWidth(current, size))),
@@ -91,7 +94,12 @@ export function RevisionsFigure(props: Props) {
   const shown = Array.from({ length: current - first + 1 }, (_, i) => first + i);
   return (
     <div class="k-drawing" ref={ref}>
-      <svg role="img" aria-label={describe(revisions, lanes)} height={height}>
+      <svg
+        role="img"
+        aria-label={describe(revisions, lanes)}
+        height={height}
+        viewBox={props.width ? `0 0 ${props.width} ${height}` : undefined}
+      >
         {compacted >= first && (
           <>
             <rect

@@ -2,7 +2,7 @@ import type { ComponentChildren } from "preact";
 import { useMemo, useRef, useState } from "preact/hooks";
 import type { Cluster, Member, Message, Request, Side, Tone } from "../../engine/play";
 import { centroid, heading, px } from "../geometry";
-import { useSize } from "../size";
+import { type Size, useSize } from "../size";
 import { type Arrow, Arrows, translate } from "./arrows";
 import { ClientCard } from "./client";
 import { circleAt, leftOf, pathOf, pointOn, type Router, type Shape, samplesOf, shifted } from "./routes";
@@ -22,6 +22,8 @@ export interface SceneProps {
   captions?: Record<string, { text: string; tone?: Tone | undefined }>;
   /** The number of requests for which a card has room. */
   rows?: number;
+  /** The size to lay out for, instead of the measured one. The drawing is then scaled to fit its box. */
+  size?: Size;
   /** The magnification, for projectors. */
   zoom?: number;
   /** What can be tapped. If it is set, each card has room for a button. */
@@ -47,7 +49,8 @@ export function Scene(props: SceneProps) {
   const { cluster, captions, rows = 2, targets, now, cards = [] } = props;
   const isRunning = now !== undefined;
   const box = useRef<HTMLDivElement>(null);
-  const size = useSize(box, { width: 760, height: 500 });
+  const measured = useSize(box, { width: 760, height: 500 });
+  const size = props.size ?? measured;
   const zoom = Math.max(
     props.zoom ?? 1,
     cards.length > 0 ? 0 : Math.min(size.width / 840, size.height / 620),
