@@ -5,7 +5,7 @@ import { contentSecurityPolicy } from "./build/csp.ts";
 import { emitDocs } from "./build/docs/plugin.ts";
 import { inlineFrontCss } from "./build/inline-css.ts";
 import { precache } from "./build/precache.ts";
-import { prerenderFrontPage } from "./build/prerender.ts";
+import { prerenderPages } from "./build/prerender.ts";
 import { emitSubpages } from "./build/subpages.ts";
 
 const moduleBytes = Object.fromEntries([
@@ -18,7 +18,7 @@ export default defineConfig({
   base: "./",
   define: { __MODULE_BYTES__: moduleBytes },
   plugins: [
-    prerenderFrontPage(),
+    prerenderPages(),
     inlineFrontCss(),
     supportedBrowsers(),
     contentSecurityPolicy(),
@@ -34,6 +34,7 @@ export default defineConfig({
       input: {
         index: "index.html",
         lab: "lab.html",
+        learn: "learn.html",
         bugs: "bugs.html",
         lessons: "lessons.html",
         logs: "logs.html",

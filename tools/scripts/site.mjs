@@ -30,8 +30,10 @@ const hash = (code) => `'sha256-${createHash("sha256").update(code).digest("base
 function singleFile() {
   const script = inScript(text("web/dist-single/single.js"));
   const [, early] = /<script>([^]*?)<\/script>/.exec(text(join(dist, "index.html")));
-  const styles = { front: "index-", lab: "lab-", bugs: "bugs-", lessons: "lessons-", logs: "logs-", terminal: "terminal-" };
-  const looks = Object.entries(styles).map(([page, begin]) => [page, text(asset(begin, ".css")).replaceAll("</style", "<\\/style")]);
+  const looks = ["front", "lab", "learn", "bugs", "lessons", "logs", "terminal"].map((page) => {
+    const style = text(asset(page === "front" ? "index-" : `${page}-`, ".css"));
+    return [page, style.replaceAll("</style", "<\\/style")];
+  });
   const worker = inScript(text(asset("worker-", ".js")));
   const wasm = (begin) => gzipSync(readFileSync(asset(begin, ".wasm")), { level: constants.Z_BEST_COMPRESSION }).toString("base64");
   const policy = [

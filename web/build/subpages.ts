@@ -16,7 +16,7 @@ export interface Subpage {
 
 /** The functions that render pages without a browser. */
 interface Prerenderer {
-  prerender(): string;
+  prerender(fileName: string): string;
   subpages(): Subpage[];
   prerenderDocs(page: DocsPage, navigation: NavSection[]): string;
 }

@@ -80,20 +80,20 @@ test("a download shows progress, and a move survives its failure", async ({ page
 
 test("a script that fails to load offers a retry", async ({ page }) => {
   await page.route(/lessons-.*\.js$/, (route) => route.abort(), { times: 1 });
-  await page.goto("lessons.html", { waitUntil: "commit" });
+  await page.goto("lessons.html#rules", { waitUntil: "commit" });
   await page.getByRole("button", { name: "Try again" }).click();
-  await expect(page.getByRole("link", { name: "Write Figure 2" })).toBeVisible();
+  await expect(page.getByRole("heading", { name: "Write Figure 2" })).toBeVisible();
 });
 
 test("a page survives the failure of a file that a host or an extension adds", async ({ page }) => {
-  await page.goto("lessons.html");
+  await page.goto("lessons.html#rules");
   await page.evaluate(() => {
     // With this type, the browser makes no request, which would violate the page's policy.
     const file = { rel: "stylesheet", type: "text/plain", href: "https://example.invalid/added.css" };
     const link = Object.assign(document.createElement("link"), file);
     document.head.appendChild(link).dispatchEvent(new Event("error"));
   });
-  await expect(page.getByRole("link", { name: "Write Figure 2" })).toBeVisible();
+  await expect(page.getByRole("heading", { name: "Write Figure 2" })).toBeVisible();
 });
 
 test("an old browser gets a sentence", async ({ page }) => {

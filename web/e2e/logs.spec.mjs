@@ -160,7 +160,8 @@ test("the table appears, and can be edited, before the engine arrives", async ({
 
 test("castaway.html has the page, and leads on into the lab", async ({ page }) => {
   await page.goto(`file://${join(root, "bin", "site", "castaway.html")}`);
-  await page.getByRole("link", { name: /^Logs Draw/ }).click();
+  await page.getByRole("link", { name: "Learn", exact: true }).click();
+  await page.getByRole("link", { name: "Analyze a table" }).click();
   await button(page, "Watch how").click();
   await page.getByRole("button", { name: "S1 wins term 8" }).click();
   await button(page, "Open in the lab").click();

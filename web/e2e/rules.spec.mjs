@@ -11,7 +11,8 @@ const button = (page, name) => page.getByRole("button", { name, exact: true });
 const mark = (page, name) => page.locator(".w-sheet").getByRole("img", { name, exact: true });
 
 test("a wrong rule is refuted as it is natively, by keyboard", main, async ({ page }) => {
-  await page.goto("lessons.html");
+  await page.goto("learn.html");
+  await page.getByText("more lessons, and Figure 2").click();
   await page.getByRole("link", { name: "Write Figure 2" }).click();
   const grant = page.getByLabel("Then grant the vote if");
   await grant.pressSequentially("candidate.lastI");

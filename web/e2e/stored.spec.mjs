@@ -65,10 +65,10 @@ function quote(text) {
 
 test("0.1: settings, lessons, and answers open, even after the tab has closed", async ({ page, context }) => {
   await loadStorage(page);
-  await page.goto("lessons.html");
+  await page.goto("learn.html");
   await expect(page.locator("html")).toHaveAttribute("data-theme", expected.theme);
   await expect(page.locator("html")).toHaveAttribute("data-presenter");
-  await expect(page.locator("li.done, .exercise-list small")).toHaveCount(expected.completedLessons.length);
+  await expect(page.locator("li.done")).toHaveCount(expected.completedLessons.length);
 
   const tab = await context.newPage();
   await page.close();

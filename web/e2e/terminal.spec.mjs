@@ -338,7 +338,7 @@ test.describe(() => {
         const onDemand = /(\w+)-.{8}(\.wasm)$|(terminal|node-worker)-.{8}(\.js)$/;
         return requests.flatMap(({ url }) => url.match(onDemand)?.slice(1).join("") ?? []).sort();
       });
-    await page.goto(`${server.url}lessons.html`);
+    await page.goto(`${server.url}learn.html`);
     expect(await cachedModules()).toEqual([]);
     await open(page, `${server.url}terminal.html`);
     await run(page, "put a 1");

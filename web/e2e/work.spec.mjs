@@ -82,7 +82,7 @@ test.describe("the lab", () => {
       for (const [i, tab] of tabs.entries()) await tab.type(`put tab ${i}`);
 
       await reload(tabs[0]);
-      await tabs[1].page.goto("bugs.html");
+      await tabs[1].page.goto("learn.html");
       await tabs[1].page.goBack();
       for (const [i, tab] of tabs.entries()) {
         await expect(tab.story()).toContainText(RegExp(`put both 1.*put tab ${i}`));
@@ -425,7 +425,7 @@ test.describe("the course", () => {
       "castaway.lesson.06-wrong-winner.0": "phase=new&moves=cut-S1",
       "castaway.lesson.exercise-counter": "place={",
     };
-    await page.goto("lessons.html");
+    await page.goto("learn.html");
     await page.evaluate((places) => void Object.assign(localStorage, places), unreadable);
     for (const name of ["02-lost-write", "06-wrong-winner"]) {
       await page.goto(`lessons.html#${name}`);

@@ -35,6 +35,7 @@ describe("the text of a lesson", () => {
 it("lesson URLs resolve in the single-file build", () => {
   expect(pageOf("", "#lessons/07-leftover")).toBe("lessons");
   expect(pageOf("", "#lessons/")).toBe("lessons");
+  expect(pageOf("", "#learn/bugs")).toBe("learn");
 });
 
 describe("the place in a Raft lesson", () => {

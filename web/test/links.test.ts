@@ -7,7 +7,7 @@ import { isSourcePublic, sourceUrl } from "../src/shared/source";
 const site = new URL("https://site.invalid/castaway/");
 
 /** These pages read their fragment with a script. */
-const applications = /^(lab|lessons|bugs|terminal)\b/;
+const applications = /^(lab|lessons|bugs|logs|terminal)\b/;
 
 /** Returns the dead links among files that are given by name and content. */
 function deadLinks(files: Map<string, string>): string[] {

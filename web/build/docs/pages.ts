@@ -24,7 +24,7 @@ const maxSourceBytes = 50_000;
 /** The files that already have a page on the site. */
 const ownPages: [RegExp, string][] = [
   [/^docs$/, "./docs/index.html"],
-  [/^examples\/bugs$/, "./bugs.html"],
+  [/^examples\/bugs$/, "./learn.html#bugs"],
   [/^examples\/bugs\/(.*)\.md$/, "./bugs/$1.html"],
   [/^teach\/lessons\/en\/(.*)\.md$/, "./lessons/$1.html"],
   [/^teach\/exercises\/(cas-.*)\.task$/, "./lessons/$1.html"],

@@ -23,21 +23,3 @@ export function Sources({ bug }: { bug: string }) {
     </section>
   );
 }
-
-/** The closest source of a bug, as text for its card in the gallery. */
-export function SourceNames({ bug }: { bug: string }) {
-  const closest = sources[bug]?.[0];
-  return closest ? `${label(closest)}: ${closest.name}` : null;
-}
-
-/** The gallery's introduction, which says how many of the bugs other projects have had. */
-export function GalleryLead() {
-  const all = Object.values(sources);
-  const reported = all.filter((list) => list.some((source) => source.same)).length;
-  return (
-    <p class="lead">
-      Each page gives a simulated cluster one wrong rule or fault, and shows what it breaks. {reported} of
-      these bugs were reported in other projects; the other {all.length - reported} link to related reports.
-    </p>
-  );
-}

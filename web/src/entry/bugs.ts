@@ -1,4 +1,4 @@
-// The entry point of bugs.html, which lists and explains the known bugs that the simulator can inject.
+// The entry point of bugs.html, which explains the known bugs that the simulator can inject.
 import { startBugs } from "../bugs/start";
 import { rootElement } from "../shared/site";
 

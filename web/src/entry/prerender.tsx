@@ -10,6 +10,7 @@ import type { Page as RaftPage } from "../engine/raft-page";
 import { FrontPage } from "../front/front";
 import { Loading } from "../lab/loading";
 import { type Question, questions } from "../lab/questions";
+import { LearnPage } from "../learn/page";
 import { TaskPage } from "../lessons/cas/page";
 import { CheckerLesson } from "../lessons/checker/page";
 import { checkerLesson } from "../lessons/course";
@@ -19,9 +20,11 @@ import type { LessonText, TaskEntry } from "../lessons/text-types";
 import { tasks } from "../lessons/texts";
 import type { Span } from "../shared/prose";
 
-/** Returns the HTML of the front page in its initial state. */
-export function prerender(): string {
-  return renderToString(<FrontPage />);
+/** Returns the initial content of an HTML file, or "" if only its script can decide what it shows. */
+export function prerender(fileName: string): string {
+  if (fileName === "index.html") return renderToString(<FrontPage />);
+  if (fileName === "learn.html") return renderToString(<LearnPage />);
+  return "";
 }
 
 /** Returns the HTML of a page of the documentation. */

@@ -8,7 +8,7 @@ export function SiteLinks() {
         <h2>Logs</h2>
         <p>Draw a table of logs. Can they occur, who can win, and what is safe?</p>
       </a>
-      <a class="site-link" href={pageUrl("bugs")}>
+      <a class="site-link" href={pageUrl("learn", "bugs")}>
         <h2>Bugs</h2>
         <p>Give a cluster one wrong rule, and watch what it breaks.</p>
       </a>

@@ -4,7 +4,7 @@ import { readSetting, writeSetting } from "../shared/storage";
 /** The localStorage key of the space-separated names of the completed lessons and exercises. */
 const storageKey = "castaway.lessons";
 
-const readCompleted = () => readSetting(storageKey)?.split(" ") ?? [];
+export const readCompleted = () => readSetting(storageKey)?.split(" ") ?? [];
 
 /** The names of the lessons completed in this browser. */
 export const completedLessons = signal<readonly string[]>(readCompleted());

@@ -3,13 +3,13 @@ import type { Page as TaskData } from "../engine/exercise";
 import type { Page } from "../engine/raft-page";
 import { DamagedLink, hasDamagedSeed } from "../shared/homework-link";
 import { LoadFailure, replayEarlyClick, showDownloads } from "../shared/loading";
+import { NotFound } from "../shared/message-page";
 import { registerServiceWorker } from "../shared/offline";
 import { keepWork } from "../shared/saved-work";
-import { applyFigureOnly, currentSubpage } from "../shared/site";
+import { applyFigureOnly, currentSubpage, pageUrl } from "../shared/site";
 import { applyTheme } from "../shared/theme";
 import { checkerLesson } from "./course";
 import { lessons } from "./lessons";
-import { Overview } from "./overview";
 import { Ending } from "./raft/ending";
 import { parseMoves } from "./raft/moves";
 import { RaftLesson } from "./raft/page";
@@ -22,7 +22,7 @@ import { tasks } from "./texts";
 const pages = import.meta.glob<Page>("../../engine/lessons/*.json", { import: "default" });
 const taskPages = import.meta.glob<TaskData>("../../engine/lessons/tasks/*.json", { import: "default" });
 
-/** Renders the lesson that the URL names, or else the overview. */
+/** Renders the lesson that the URL names. Without a name, it forwards to Learn. */
 export function startLessons(root: HTMLElement): void {
   applyTheme();
   showDownloads();
@@ -55,7 +55,8 @@ export function startLessons(root: HTMLElement): void {
         document.title = `${checkerLesson.title} · Castaway`;
         render(<CheckerLesson key={hash} saved={savedPlace(name, link)} />, root);
       });
-    else if (!text) render(<Overview unknownName={name} />, root);
+    else if (name === "") location.replace(pageUrl("learn"));
+    else if (!text) render(<NotFound kind="lesson" name={name} />, root);
     else
       await whenLoaded(pages[`../../engine/lessons/${text.name}.json`]?.(), (page) =>
         showRaftLesson(text, page, link, root),

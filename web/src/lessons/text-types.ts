@@ -6,7 +6,7 @@ export interface Section {
   blocks: Block[];
 }
 
-/** What the overview and the strip show of a lesson. */
+/** What Learn and the strip show of a lesson. */
 export interface Entry {
   /** Names the lesson in URLs, and in the record of progress. */
   name: string;

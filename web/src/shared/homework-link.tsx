@@ -1,5 +1,5 @@
 // A link that mail has damaged must never open a different task, because the student would solve it and get no marks.
-import { SiteFooter, SiteHeader } from "./site-header";
+import { MessagePage } from "./message-page";
 
 /**
  * Whether a link was meant to open homework but has no valid seed. Besides the seed itself, the parameter's name can be
@@ -17,18 +17,14 @@ export function hasDamagedSeed(link: URLSearchParams, prefix = ""): boolean {
 /** The page that replaces a task whose link is damaged. */
 export function DamagedLink() {
   return (
-    <>
-      <SiteHeader current="Learn" />
-      <main class="damaged-link">
-        <div role="alert">
-          <h1>This link is damaged or outdated</h1>
-          <p>
-            We can’t tell which task it should open. Check that you copied all of it, without any punctuation
-            that follows it, or ask your instructor for a new link.
-          </p>
-        </div>
-      </main>
-      <SiteFooter />
-    </>
+    <MessagePage>
+      <div role="alert">
+        <h1>This link is damaged or outdated</h1>
+        <p>
+          We can’t tell which task it should open. Check that you copied all of it, without any punctuation
+          that follows it, or ask your instructor for a new link.
+        </p>
+      </div>
+    </MessagePage>
   );
 }

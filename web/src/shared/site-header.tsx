@@ -5,7 +5,7 @@ import { isSourcePublic, sourceUrl } from "./source";
 /** The header of every page. `children` are the page's own tools, which appear next to the site's name. */
 export function SiteHeader(props: { current?: "Learn" | "Lab" | "Docs"; children?: ComponentChildren }) {
   const links = {
-    Learn: pageUrl("lessons"),
+    Learn: pageUrl("learn"),
     Lab: pageUrl("lab"),
     Testing: pageUrl("front", "test"),
     Docs: docsUrl(),

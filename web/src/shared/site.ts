@@ -1,7 +1,7 @@
 import { isSingleFile } from "../engine/load";
 
 /** The pages of the site. */
-export type Page = "front" | "lab" | "bugs" | "lessons" | "logs" | "terminal";
+export type Page = "front" | "lab" | "learn" | "bugs" | "lessons" | "logs" | "terminal";
 
 /** The query string that hides everything but a page's figure, for embedding. */
 const figureOnlyQuery = "?figure";
@@ -12,6 +12,7 @@ const figureOnlyQuery = "?figure";
  */
 export function pageOf(search: string, hash: string): Page {
   if (hash.startsWith("#bugs")) return "bugs";
+  if (hash.startsWith("#learn")) return "learn";
   if (hash.startsWith("#lessons")) return "lessons";
   if (hash.startsWith("#logs")) return "logs";
   if (hash.startsWith("#terminal")) return "terminal";
@@ -33,7 +34,7 @@ export function currentSubpage(page: Page): string {
   return prerenderedSubpage() ?? location.hash.replace("#", "").replace(RegExp(`^${page}(/|$)`), "");
 }
 
-/** Returns the URL of a page, or of an item on it: a run, a bug, a lesson, or a section of the front page. */
+/** Returns the URL of a page, or of an item on it: a run, a bug, a lesson, or a section. */
 export function pageUrl(to: Page, item = ""): string {
   const hasSubpages = to === "bugs" || to === "lessons";
   if (isSingleFile()) {
@@ -62,8 +63,8 @@ export function linkUrl(link: string): string {
 
 /** Returns the URL of a part of the course that has no page of its own. */
 export function lessonsUrl(fragment: string): string {
-  const overview = pageUrl("lessons");
-  return `${overview}${overview.includes("#") ? "" : "#"}${fragment}`;
+  const page = pageUrl("lessons");
+  return `${page}${page.includes("#") ? "" : "#"}${fragment}`;
 }
 
 export const endingUrl = () => lessonsUrl("your-raft");

@@ -74,6 +74,7 @@ func TestLinksOpenTheTask(t *testing.T) {
 		"https://example.org/lessons/":                 "https://example.org/lessons/logs.html",
 		"https://example.org/index.html?figure#test":   "https://example.org/logs.html",
 		"http://localhost:8473/lessons.html#lessons/":  "http://localhost:8473/logs.html",
+		"https://example.org/learn.html#bugs":          "https://example.org/logs.html",
 		"https://example.org/castaway.html#":           "https://example.org/castaway.html",
 		"lab.html":                                     "logs.html",
 		"":                                             "",

@@ -53,7 +53,7 @@ func taskURL(task seededAssignment, seed uint64, base string) (string, error) {
 }
 
 // sitePages are the pages at the top of the playground, without ".html".
-var sitePages = []string{"index", "lab", "lessons", "logs", "bugs", "terminal"}
+var sitePages = []string{"index", "lab", "learn", "lessons", "logs", "bugs", "terminal"}
 
 // pageURL returns the address of a page, given that of the playground's folder or of any page at its top.
 func pageURL(base, page string) (string, error) {

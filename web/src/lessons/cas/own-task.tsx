@@ -2,7 +2,7 @@ import { useEffect, useState } from "preact/hooks";
 import type { Reply } from "../../engine/task-types";
 import { callTasks } from "../../engine/tasks";
 import { toBase64 } from "../../shared/base64";
-import { SiteFooter, SiteHeader } from "../../shared/site-header";
+import { MessagePage } from "../../shared/message-page";
 import { ownTaskUrl } from "../course";
 import { savedPlace } from "../saved-place";
 import { decodeTask, encodeTask, maxTaskBytes } from "./link";
@@ -34,22 +34,18 @@ export function OwnTask({ encoded, link }: { encoded: string; link: URLSearchPar
     else location.assign(`${ownTaskUrl()}=${await encodeTask(source)}`);
   };
   return (
-    <>
-      <SiteHeader current="Learn" />
-      <main class="overview c-chooser">
-        <h1>Your own exercise</h1>
-        <p>
-          Choose a task file to open it as an exercise. The address of that page contains the whole file, so
-          you can give it to your students as it is. Nothing is uploaded.
-        </p>
-        <input type="file" aria-label="Task file" onChange={(event) => void choose(event.currentTarget)} />
-        <p role="alert">{reply.problem}</p>
-        <p>
-          The format is in <code>docs/reference/exercise-format.md</code>. For a file to start from, run{" "}
-          <code>castaway exercises counter</code>.
-        </p>
-      </main>
-      <SiteFooter />
-    </>
+    <MessagePage>
+      <h1>Your own exercise</h1>
+      <p>
+        Choose a task file to open it as an exercise. The address of that page contains the whole file, so you
+        can give it to your students as it is. Nothing is uploaded.
+      </p>
+      <input type="file" aria-label="Task file" onChange={(event) => void choose(event.currentTarget)} />
+      <p role="alert">{reply.problem}</p>
+      <p>
+        The format is in <code>docs/reference/exercise-format.md</code>. For a file to start from, run{" "}
+        <code>castaway exercises counter</code>.
+      </p>
+    </MessagePage>
   );
 }

@@ -1,0 +1,72 @@
+import { type Narrative, narratives } from "../bugs/texts";
+import type { Page } from "../engine/bug-page";
+import { symptoms } from "../engine/bugs";
+import { sources } from "../engine/sources";
+import { SmallLogs } from "../shared/figure/logs";
+import { ClusterPicture, Picture } from "../shared/pictures";
+import { pageUrl } from "../shared/site";
+
+/** The pages of the bugs that illustrate the symptoms, one for each. */
+const covers = import.meta.glob<Page>(
+  "../../engine/bugs/{vote-not-persisted,heartbeat-truncates,torn-tail-rejected,prev-term-unchecked,local-leader-read}.json",
+  { import: "default", eager: true },
+);
+
+const coverOf = (bug: Narrative) => covers[`../../engine/bugs/${bug.name}.json`];
+
+export function KnownBugs() {
+  const reported = narratives.filter(({ name }) => sources[name]?.some((source) => source.same));
+  return (
+    <section id="bugs">
+      <h2>Known bugs</h2>
+      <p class="lede">
+        Here are {narratives.length} ways to get Raft or its clients wrong. Other projects have reported{" "}
+        {reported.length} of them.
+      </p>
+      <div class="symptoms">
+        {symptoms.map(({ title, properties }) => (
+          <Symptom
+            key={title}
+            title={title}
+            bugs={narratives.filter((bug) => properties.includes(bug.violates))}
+          />
+        ))}
+      </div>
+    </section>
+  );
+}
+
+function Symptom({ title, bugs }: { title: string; bugs: Narrative[] }) {
+  const cover = bugs.map(coverOf).find(Boolean);
+  return (
+    <details>
+      <summary>
+        {cover && <Violation page={cover} />}
+        <span>
+          <b>{title}</b> {cover?.title}, and {bugs.length - 1} more
+        </span>
+      </summary>
+      <ul class="links columns">
+        {bugs.map((bug) => (
+          <li key={bug.name}>
+            <a href={pageUrl("bugs", bug.name)}>{bug.title}</a> <span>{bug.summary}</span>
+          </li>
+        ))}
+      </ul>
+    </details>
+  );
+}
+
+/** The last step of a bug's run, without its notes. */
+function Violation({ page }: { page: Page }) {
+  const { members = [], marks = [] } = page.wrong.steps.at(-1) ?? {};
+  if (page.figure === "logs") {
+    return (
+      <Picture>
+        <SmallLogs rows={members} marks={marks} focus={page.focus} />
+      </Picture>
+    );
+  }
+  const cluster = { members: members.map(({ id, name, role }) => ({ id, name, role })) };
+  return <ClusterPicture cluster={cluster} width={150} height={112} />;
+}
