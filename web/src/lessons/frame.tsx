@@ -75,7 +75,7 @@ export function Frame(props: FrameProps) {
       </SiteHeader>
       <div class="invent">
         <main>
-          <div class="story" ref={story}>
+          <div class="story" ref={story} onClickCapture={dropStrayClick}>
             {/* biome-ignore lint/a11y/noNoninteractiveTabindex: it can scroll. */}
             <section class="story-text" aria-label="The lesson" aria-live="polite" tabIndex={0}>
               <h1>{props.title}</h1>
@@ -95,6 +95,19 @@ export function Frame(props: FrameProps) {
       <SiteFooter />
     </>
   );
+}
+
+/** The label of the button on which the latest series of quick clicks began. */
+let firstClicked: string | undefined;
+
+/** Drops the second half of a double click if the first half has put a different button under the pointer. */
+export function dropStrayClick(event: MouseEvent): void {
+  const label = (event.target as Element).closest("button, a")?.textContent;
+  if (event.detail <= 1) firstClicked = label;
+  else if (label !== firstClicked) {
+    event.stopPropagation();
+    event.preventDefault();
+  }
 }
 
 /** Keyed by position, a button keeps the focus when its label changes. */

@@ -3,7 +3,7 @@ import { raftTrack, type Track } from "./course";
 import { completedLessons } from "./progress";
 import type { Entry } from "./text-types";
 
-/** The rules of a track, as far as the current lesson has them or the learner has found them. */
+/** The rules of a track that the current lesson builds on or the learner has found. Only the found ones are green. */
 export function Strip({ track, current, isSolved }: { track: Track; current: Entry; isSolved: boolean }) {
   return (
     <nav class="strip" aria-label={track.collection}>
@@ -11,18 +11,17 @@ export function Strip({ track, current, isSolved }: { track: Track; current: Ent
       <ol>
         {track.entries.map((lesson) => {
           const isCurrent = lesson === current;
-          const isEarned = isCurrent
-            ? isSolved
-            : lesson.number < current.number || completedLessons.value.includes(lesson.name);
+          const isEarned = isCurrent ? isSolved : completedLessons.value.includes(lesson.name);
+          const hasRule = isEarned || lesson.number < current.number;
           return (
             <li key={lesson.name} class={isEarned ? "earned" : ""}>
               <a
                 href={pageUrl("lessons", lesson.name)}
-                title={isEarned ? lesson.rule : lesson.title}
+                title={hasRule ? lesson.rule : lesson.title}
                 aria-current={isCurrent ? "step" : undefined}
               >
                 <b>{lesson.number}</b>
-                {(isEarned || isCurrent) && <span>{isEarned ? lesson.ruleName : "no rule yet"}</span>}
+                {(hasRule || isCurrent) && <span>{hasRule ? lesson.ruleName : "no rule yet"}</span>}
               </a>
             </li>
           );

@@ -2,7 +2,7 @@
 import type { ComponentChildren } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { assumptions, type Statement } from "../engine/logtable";
-import { type Action, Buttons } from "../lessons/frame";
+import { type Action, Buttons, dropStrayClick } from "../lessons/frame";
 import { Dialog } from "../shared/dialog";
 import { copyToClipboard } from "../shared/download";
 import { FittedLogTable } from "../shared/figure/log-table";
@@ -52,7 +52,7 @@ export function Layout({ children, actions, bar, tools, drawing, overlay, below,
             </div>
             {below}
           </section>
-          <div class="story">
+          <div class="story" onClickCapture={dropStrayClick}>
             {/* biome-ignore lint/a11y/noNoninteractiveTabindex: it can scroll. */}
             <div class="story-text" ref={text} tabIndex={0}>
               {children}
