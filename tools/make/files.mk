@@ -87,7 +87,8 @@ bin/file-names: FORCE
 	@cmp -s $@.new $@ || cp $@.new $@
 
 web/dist/index.html: bin/file-names $(WEB_DEPENDENCIES) $(ENGINE) $(DOCS) tools/scripts/notices.mjs \
-		$(shell find web/{*.html,vite.config.ts,tsconfig.json,public,src,build} wasm/npm/src examples teach kv/figure -type f ! -name '*.go')
+		$(shell find web/{*.html,vite.config.ts,tsconfig.json,public,src,build} wasm/npm/src examples teach kv/figure -type f ! -name '*.go') \
+		$(wildcard etcdtest/internal/programs/testdata/front/*)
 	@echo "build web/dist"
 	$(Q)$(WEB) build -- --logLevel warn
 	$(Q)node tools/scripts/notices.mjs site >web/dist/THIRD_PARTY_NOTICES.txt

@@ -34,7 +34,7 @@ test("front page: three quick clicks stop the cluster, but lose nothing", async 
   await p.runUntilShown(".state", "No quorum: only 2 of 5");
   await button(page, "Restart them").click();
   await p.runUntilShown(".state[aria-busy=false]", "leads now");
-  await expect(page.locator(".f-scene > svg")).toHaveAccessibleName(/(pizza.*){5}/);
+  await expect(page.locator(".demo .f-scene > svg")).toHaveAccessibleName(/(pizza.*){5}/);
 });
 
 test("front page: its figure works on a slide, by keyboard and without motion", async ({ page, p }) => {
@@ -49,6 +49,25 @@ test("front page: its figure works on a slide, by keyboard and without motion", 
   await p.runUntilShown(".state", "leads now");
   await p.key("Enter");
   await p.runUntilShown(".state", "Every member has pizza.");
+});
+
+test("front page: the picture of two leaders is a moment of the run that it links to", async ({
+  page,
+  p,
+}) => {
+  await p.openFront();
+  const picture = await page.locator(".split .f-scene > svg").getAttribute("aria-label");
+  await page.getByRole("link", { name: "Watch this run" }).click();
+  await page.locator(".step.future").first().waitFor();
+
+  // The lab says more about each member than the picture does.
+  const pattern = picture.replaceAll(/[,.] /g, "[^S]*");
+  expect(pattern).toContain("tacos");
+  p.frameTime = 100;
+  await p.runUntil(
+    (text) => RegExp(text).test(document.querySelector(".stage .f-scene > svg").ariaLabel),
+    pattern,
+  );
 });
 
 test("URLs with lab parameters redirect from the front page to the lab", async ({ page }) => {

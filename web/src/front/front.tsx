@@ -1,22 +1,17 @@
 import { EmbedButton } from "../shared/embed-button";
 import { Scene, type SceneProps } from "../shared/figure/scene";
-import { Icon, type IconName, type Target } from "../shared/figure/targets";
+import { Icon, type Target } from "../shared/figure/targets";
+import { membersWith } from "../shared/pictures";
 import { type Player, pictureAt } from "../shared/player";
 import { pageUrl } from "../shared/site";
 import { SiteFooter, SiteHeader } from "../shared/site-header";
-import { SiteLinks } from "./site-links";
+import { Uses } from "./uses";
 
 /** What the page shows until the engine has arrived. It is the same as the engine's first frame. */
 const opening: SceneProps = {
   now: 0,
   cluster: {
-    members: [1, 2, 3, 4, 5].map((id) => ({
-      id,
-      name: `S${id}`,
-      role: id === 1 ? "leader" : "follower",
-      term: 1,
-      value: "pizza",
-    })),
+    members: membersWith(["leader", "follower", "follower", "follower", "follower"], { term: 1, dish: "pizza" }),
   },
 };
 
@@ -42,9 +37,8 @@ export function FrontPage({ player }: { player?: Player }) {
             <Status player={player} />
             <EmbedButton title="A Raft cluster to break" />
           </div>
-          <Doors />
         </div>
-        <SiteLinks />
+        <Uses />
       </main>
       <SiteFooter />
     </>
@@ -121,51 +115,6 @@ function Actions({ player }: Props) {
           Raft loses no write. Turn off one rule, and it does →
         </a>
       )}
-    </div>
-  );
-}
-
-function Doors() {
-  const doors: [IconName, string, string, string, string][] = [
-    [
-      "ask",
-      "Course",
-      "Invent Raft",
-      "Break a cluster eight times, and find the rule that fixes each.",
-      pageUrl("lessons", "01-two-answers"),
-    ],
-    [
-      "swap",
-      "Course",
-      "Compare-and-swap",
-      "From one lost update to locks, leases and fencing tokens.",
-      pageUrl("lessons", "cas-1-missing-pizza"),
-    ],
-    [
-      "flask",
-      "Playground",
-      "Open the lab",
-      "Split the network, type etcdctl, turn off Raft’s rules, and rewind.",
-      pageUrl("lab"),
-    ],
-    [
-      "keep",
-      "Fault injection",
-      "Test your own code",
-      "Run your etcd client or your Raft under faults. Replay any failure.",
-      "#test",
-    ],
-  ];
-  return (
-    <div class="doors">
-      {doors.map(([icon, kind, title, text, href]) => (
-        <a key={title} href={href}>
-          <small>
-            <Icon name={icon} /> {kind}
-          </small>{" "}
-          <b>{title}</b> <span>{text}</span>
-        </a>
-      ))}
     </div>
   );
 }

@@ -1,0 +1,131 @@
+import type { Cluster } from "../engine/play";
+import { Scene } from "../shared/figure/scene";
+import {
+  CompareAndSwapPicture,
+  ElectionPicture,
+  membersWith,
+  Person,
+  RevisionsPicture,
+  splitSides,
+} from "../shared/pictures";
+import { docsUrl, pageUrl, questionUrl } from "../shared/site";
+import { isSourcePublic, sourceUrl } from "../shared/source";
+import { Code, Console } from "./code";
+import { NextSteps, Section } from "./section";
+import { startPlayground, storeProgram } from "./snippets";
+import { Testing } from "./testing";
+
+/** What Castaway is for. Each use has a claim, a proof, and a link. */
+export function Uses() {
+  return (
+    <>
+      <Lab />
+      <Testing />
+      <Learn />
+      <Store />
+      <Setup />
+    </>
+  );
+}
+
+/** A moment of the question "Can there be two leaders?". e2e/front.spec.mjs finds it in the lab's run. */
+const twoLeaders: Cluster = {
+  members: [
+    ...membersWith(["leader", "follower"], { term: 1 }),
+    ...membersWith(["leader", "follower", "follower"], { firstId: 3, term: 2, dish: "tacos" }),
+  ],
+  sides: splitSides,
+};
+
+function Lab() {
+  const proof = (
+    <figure class="tile split">
+      <figcaption>S1 and S3 both lead, but only S3 can commit.</figcaption>
+      <Person name="Ann" tone="request" mood="calm">
+        waits for S1
+      </Person>
+      <Scene cluster={twoLeaders} now={0} />
+      <Person name="Bob" tone="yes" mood="happy">
+        was told OK
+      </Person>
+    </figure>
+  );
+  return (
+    <Section topic="The lab" claim="Split the network. Then rewind." aside={proof}>
+      <p>
+        Crash members, type etcdctl commands, or turn off a Raft rule. The lab explains what follows, and a
+        link replays your run exactly.
+      </p>
+      <NextSteps links={{ "Open the lab": pageUrl("lab"), "Watch this run": questionUrl("split-brain") }} />
+    </Section>
+  );
+}
+
+function Learn() {
+  return (
+    <Section topic="Learn" claim="Break it first. Then invent the fix.">
+      <div class="tiles">
+        <a class="tile" href={pageUrl("lessons", "01-two-answers")}>
+          <ElectionPicture />
+          <h3>Invent Raft</h3>
+          <p>Break a cluster eight times and find the rule that fixes each failure.</p>
+        </a>
+        <a class="tile" href={pageUrl("lessons", "cas-1-missing-pizza")}>
+          <CompareAndSwapPicture />
+          <h3>Invent compare-and-swap</h3>
+          <p>Go from one lost update to locks, leases, and fencing tokens.</p>
+        </a>
+      </div>
+      <NextSteps links={{ "All lessons, questions, and known bugs": pageUrl("learn") }} />
+    </Section>
+  );
+}
+
+function Store() {
+  return (
+    <Section topic="The store" claim="etcd’s semantics, without a server.">
+      <p>
+        The store that the simulator replicates also runs as WebAssembly in Node and browsers, with revisions,
+        transactions, leases, and watches.
+      </p>
+      <div class="proof">
+        <figure>
+          <figcaption>lunch.mjs</figcaption>
+          <Code code={storeProgram} />
+        </figure>
+        <figure>
+          <figcaption>What the store keeps</figcaption>
+          <RevisionsPicture width={340} />
+        </figure>
+      </div>
+      <NextSteps
+        links={{
+          "Try it with etcdctl": pageUrl("terminal"),
+          "Use it from JavaScript": docsUrl("javascript/store"),
+        }}
+      />
+    </Section>
+  );
+}
+
+function Setup() {
+  const clone = isSourcePublic ? [`git clone ${sourceUrl} && cd castaway`] : [];
+  return (
+    <Section
+      topic="Setup"
+      claim="Run it on your machine."
+      aside={<Console commands={[...clone, startPlayground]} />}
+    >
+      <p>
+        In a clone of Castaway, one command builds this site and opens it. You’ll need Go, Node, git, and
+        make.
+      </p>
+      <NextSteps
+        links={{
+          "Take the ten-minute quickstart": docsUrl("quickstart"),
+          "Read the source": isSourcePublic ? sourceUrl : "",
+        }}
+      />
+    </Section>
+  );
+}
