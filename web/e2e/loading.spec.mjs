@@ -29,6 +29,37 @@ for (const [path, first, then] of [
   });
 }
 
+test("while the engine loads, the button shows progress, and three clicks crash one leader", async ({
+  page,
+  site,
+  servers,
+}) => {
+  let release;
+  const released = new Promise((resolve) => {
+    release = resolve;
+  });
+  const server = await serveStatic(join(root, "web", "dist"), "/", async (response, body) => {
+    const middle = response.req.url.endsWith(".wasm") ? Math.ceil(body.length * 0.425) : body.length;
+    response.write(body.subarray(0, middle));
+    if (middle < body.length) await released;
+    response.end(body.subarray(middle));
+  });
+  servers.add(server);
+
+  await page.goto(`${server.url}lab.html`);
+  await expect(page.getByRole("progressbar")).toHaveAttribute("value", /^0.42/);
+  await page.goto(server.url);
+  await expect(page.locator(".primary-button progress")).toBeVisible();
+  await page.locator(".primary-button").click({ clickCount: 3 });
+  await expect(page.locator(".primary-button")).toHaveText("Loading … 42%");
+  await expect(page.locator(".state")).toContainText("S1 will crash as soon as");
+
+  release();
+  await expect(page.locator(".primary-button")).toHaveText("Crash the leader");
+  await site.runUntilShown(".state[aria-busy=false]", "leads now, in term 2");
+  await expect(page.locator(".demo .f-member.down")).toHaveCount(1);
+});
+
 test.describe(() => {
   test.use({ serviceWorkers: "allow", manualClock: false });
 

@@ -1,6 +1,8 @@
+import { signal } from "@preact/signals";
 import { EmbedButton } from "../shared/embed-button";
 import { Scene, type SceneProps } from "../shared/figure/scene";
 import { Icon, type Target } from "../shared/figure/targets";
+import { downloadProgress } from "../shared/loading";
 import { membersWith } from "../shared/pictures";
 import { type Player, pictureAt } from "../shared/player";
 import { pageUrl } from "../shared/site";
@@ -11,7 +13,10 @@ import { Uses } from "./uses";
 const opening: SceneProps = {
   now: 0,
   cluster: {
-    members: membersWith(["leader", "follower", "follower", "follower", "follower"], { term: 1, dish: "pizza" }),
+    members: membersWith(["leader", "follower", "follower", "follower", "follower"], {
+      term: 1,
+      dish: "pizza",
+    }),
   },
 };
 
@@ -53,9 +58,20 @@ const frameOf = (player: Player | undefined) =>
     ? player.frame.value
     : null;
 
-/** A second click comes after the election that the first has caused. */
+/** The name of the member that the visitor has asked to crash while the engine is still loading, or "". */
+const waitingCrash = signal("");
+
+/** Makes a move. A second click comes after the election that the first has caused. */
 const act = (player: Player | undefined, text: string) =>
   player?.request({ kind: "move", move: { kind: "move", text }, finishes: true });
+
+/** Crashes a member or "leader". Until the engine has loaded, clicks have no visible effect, so only the first counts. */
+async function crash(player: Player | undefined, target: string): Promise<void> {
+  if (waitingCrash.value) return;
+  if (!frameOf(player)) waitingCrash.value = target === "leader" ? "S1" : target;
+  await act(player, `crash ${target}`);
+  waitingCrash.value = "";
+}
 
 function Demo({ player }: Props) {
   const frame = frameOf(player);
@@ -69,7 +85,7 @@ function Demo({ player }: Props) {
       hasMenu: false,
       isOpen: false,
       isPointed: false,
-      onTap: () => act(player, `${icon} ${name}`),
+      onTap: () => (role === "down" ? act(player, `restart ${name}`) : crash(player, name)),
     };
   });
   return <Scene {...picture} targets={targets} />;
@@ -78,18 +94,44 @@ function Demo({ player }: Props) {
 function Status({ player }: Props) {
   const frame = frameOf(player);
   const step = frame?.story.slice(1).at(-1);
+  const [headline, detail] = step
+    ? [frame?.headline.text, step.notes?.at(-1)?.text]
+    : waitingCrash.value
+      ? [
+          `${waitingCrash.value} will crash as soon as the simulator has loaded.`,
+          "It runs entirely in your browser.",
+        ]
+      : ["Five members agree that lunch is pizza.", "S1 leads, and sends heartbeats to the others."];
   return (
     <p class="state" role="status" aria-busy={frame?.beat.kind === "move"}>
-      <b>{step ? frame?.headline.text : "Five members agree that lunch is pizza."}</b>{" "}
-      {step ? step.notes?.at(-1)?.text : "S1 leads, and sends heartbeats to the others."}
+      <b>{headline}</b> {detail}
     </p>
+  );
+}
+
+function MainButton({ player }: Props) {
+  const down = frameOf(player)?.members.filter((m) => m.role === "down").length ?? 0;
+  if (down > 2) {
+    return (
+      <button type="button" class="primary-button" onClick={() => act(player, "restart")}>
+        <Icon name="restart" />
+        <span>Restart them</span>
+      </button>
+    );
+  }
+
+  const progress = downloadProgress.value;
+  return (
+    <button type="button" class="primary-button" onClick={() => crash(player, "leader")}>
+      <Icon name="crash" />
+      <span>{waitingCrash.value ? `Loading … ${Math.floor(progress * 100)}%` : "Crash the leader"}</span>
+      {progress < 1 && <progress value={progress} aria-hidden="true" />}
+    </button>
   );
 }
 
 function Actions({ player }: Props) {
   const frame = frameOf(player);
-  const down = frame?.members.filter((m) => m.role === "down").length ?? 0;
-  const isStopped = down > 2;
   const continueInLab = async (event: Event) => {
     event.preventDefault();
     const { link = "" } = (await player?.send({ kind: "share" })) ?? {};
@@ -97,14 +139,7 @@ function Actions({ player }: Props) {
   };
   return (
     <div class="actions">
-      <button
-        type="button"
-        class="primary-button"
-        onClick={() => act(player, isStopped ? "restart" : "crash leader")}
-      >
-        <Icon name={isStopped ? "restart" : "crash"} />
-        {isStopped ? "Restart them" : "Crash the leader"}
-      </button>
+      <MainButton player={player} />
       {frame?.story[1] && (
         <a href={pageUrl("lab")} onClick={continueInLab}>
           Continue in the lab →

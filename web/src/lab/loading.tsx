@@ -1,6 +1,9 @@
+import { downloadProgress } from "../shared/loading";
 import { SiteHeader } from "../shared/site-header";
-import type { Question } from "./questions";
+import { type Question, questions } from "./questions";
 import { urlParams } from "./url-params";
+
+const pastime = questions.find(({ name }) => name === "split-brain");
 
 /** What the lab shows until its engine has arrived. The HTML of a question's page has this too. */
 export function Loading({ question }: { question: Question | undefined }) {
@@ -9,11 +12,14 @@ export function Loading({ question }: { question: Question | undefined }) {
       {!urlParams.embed && <SiteHeader current="Lab" />}
       <main class="loading">
         <h1>{question?.title ?? "The lab is starting …"}</h1>
-        {question && (
-          <>
-            <p>{question.answer}</p>
-            <p class="soft">A simulated cluster is about to show that …</p>
-          </>
+        {question && <p>{question.answer}</p>}
+        <label class="soft">
+          Loading the simulator <progress value={import.meta.env.SSR ? 0 : downloadProgress.value} />
+        </label>
+        {!question && !urlParams.embed && (
+          <p>
+            While you wait: <b>{pastime?.title}</b> {pastime?.answer}
+          </p>
         )}
       </main>
     </>

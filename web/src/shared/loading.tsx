@@ -1,5 +1,11 @@
+import { computed } from "@preact/signals";
 import { render } from "preact";
 import { downloads } from "../engine/load";
+
+/** How much of the slowest engine download has arrived, from 0 to 1. It's 1 if nothing is downloading. */
+export const downloadProgress = computed(() =>
+  Math.min(1, ...Object.values(downloads.value).map((d) => d.progress)),
+);
 
 /** Shows the progress of the engines' downloads from now on. */
 export function showDownloads(): void {
@@ -21,7 +27,7 @@ export function Downloads() {
     all.length > 0 && (
       <aside class="engine-download" aria-label="Download">
         <label>
-          Loading the engine <progress value={Math.min(...all.map((d) => d.progress))} />
+          Loading the engine <progress value={downloadProgress.value} />
         </label>
       </aside>
     )
