@@ -13,8 +13,7 @@ func (t *Table) describeLostElection(e *LostElection) []string {
 	sentences := []string{fmt.Sprintf("%s had to win term %d with %s.",
 		t.nameLeader(e.Term), e.Term, describeLog(candidate))}
 
-	votes := countVotes(e.Refusals)
-	if votes == 0 {
+	if len(e.refusalsWith(noProof)) > 0 {
 		return append(sentences, t.describeFailedSearch(e)...)
 	}
 
@@ -30,6 +29,8 @@ func (t *Table) describeLostElection(e *LostElection) []string {
 				"so this member already had it and refused.",
 			t.nameLeader(r.laterTerm), r.laterTerm, describeLog(t.entryAt(r.Cells[0])), e.Term))
 	}
+
+	votes := countVotes(e.Refusals)
 	return append(sentences,
 		fmt.Sprintf("So at least %d different members refused. %s", votes, describeVotesLeft(votes, len(t.Logs))))
 }

@@ -31,6 +31,7 @@ type Refusal struct {
 type proof int
 
 const (
+	// noProof counts nobody. Only the search can then show that too many members refused.
 	noProof proof = iota
 	// provesBySurvival counts one member, since an entry that still exists has always been in some log. It applies only
 	// if no log extends the entry, because otherwise one member could account for both.

@@ -82,9 +82,9 @@ func winnersBy(rank ranking, logs []Log) []int {
 // isSafeCloseCall reports whether the last safe entry is in as many logs as there are winners, and an entry after it is
 // in one log fewer.
 //
-// Every table fits some rule of the form "safe means stored by k members". These tables fit only one k, which varies with
-// the number of winners. With five members, the safe entries can end on a bare majority, or an entry can be on three or
-// four logs and still be lost, as in Figure 8.
+// Every table fits some rule of the form "safe means stored by k members". These tables fit only one k, which varies
+// with the number of winners. With five members, the safe entries can end on a bare majority, or an entry can be on
+// three or four logs and still be lost, as in Figure 8.
 func isSafeCloseCall(logs []Log, winners int) bool {
 	leaders, safe := futureLeaders(logs)
 	needsLaterElections := len(leaders) > winners // the lessons don't cover those

@@ -30,8 +30,8 @@ type Seed struct {
 	IsBalanced bool
 }
 
-// BalancedPrefix precedes the number of a balanced seed. It's part of the seed, rather than a separate URL parameter, so
-// that a release without that generator rejects the link instead of showing or grading another table.
+// BalancedPrefix precedes the number of a balanced seed. It's part of the seed, rather than a separate URL parameter,
+// so that a release without that generator rejects the link instead of showing or grading another table.
 const BalancedPrefix = "b"
 
 // ParseSeed reads a seed such as "936764" or "b936764".

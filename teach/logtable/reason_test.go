@@ -23,7 +23,8 @@ func randomRun(rng *rand.Rand) (steps []Step, table Table) {
 			logs[leader] = logs[leader].With(term + 1)
 		}
 		for m, l := range logs {
-			if sent := logs[leader][:rng.IntN(len(logs[leader])+1)]; rng.IntN(2) == 0 && !l.has(sent) {
+			sent := logs[leader][:rng.IntN(len(logs[leader])+1)]
+			if rng.IntN(2) == 0 && !l.has(sent) {
 				logs[m] = sent
 			}
 		}
@@ -31,7 +32,8 @@ func randomRun(rng *rand.Rand) (steps []Step, table Table) {
 	}
 
 	table = Table{Logs: logs, Leader: Nobody}
-	if last := steps[len(steps)-1]; rng.IntN(2) == 0 {
+	if rng.IntN(2) == 0 {
+		last := steps[len(steps)-1]
 		table.Leader, table.Term = last.Leader, last.Term
 	}
 	return steps, table
@@ -114,7 +116,8 @@ func forEachRandomSolution(visit func(*Solution)) {
 			table.Logs[rng.IntN(members)] = table.Logs[rng.IntN(members)]
 		}
 
-		switch m := rng.IntN(members); rng.IntN(6) {
+		m := rng.IntN(members)
+		switch rng.IntN(6) {
 		case 0, 1:
 			table.Leader, table.Term = m, max(1, lastTermOf(table.Logs)+rng.IntN(2))
 		case 2:
@@ -266,7 +269,8 @@ func TestSurprisesAreTrue(t *testing.T) {
 func plainHistory(s *Solution) (steps []Step) {
 	for term := 1; term <= max(lastTermOf(s.Logs), s.Term); term++ {
 		logs := s.logsBefore(term + 1)
-		if leader := newestFirst(logs)[0]; term == s.Term {
+		leader := newestFirst(logs)[0]
+		if term == s.Term {
 			steps = append(steps, Step{term, s.Leader, logs})
 		} else if logs[leader].lastTerm() == term {
 			steps = append(steps, Step{term, leader, logs})

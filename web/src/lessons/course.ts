@@ -43,7 +43,7 @@ export const formatPosition = (track: Track, entry: Entry) =>
 /** Returns the name of an exercise's page. */
 export const exerciseName = (name = "") => `exercise-${name}`;
 
-/** Returns the lesson with a name or, for an exercise, the lesson that leads to it, perhaps through another exercise. */
+/** Returns the named lesson, or the lesson that leads to the named exercise or its follow-up. */
 export function levelOf(name: string): Entry | undefined {
   const previous = tasks.find((task) => exerciseName(task.practice) === name);
   return previous ? levelOf(previous.name) : casTrack.entries.find((level) => level.name === name);

@@ -7,8 +7,8 @@ export interface CellDrawing {
   /** It is undefined in a cell that is only there for `replaced`. */
   term?: number | undefined;
   /**
-   * A dim entry is beside the point. A ghost is not in the log yet. Fates must not look like commits, because a safe entry
-   * may be uncommitted.
+   * A dim entry is beside the point. A ghost is not in the log yet. Fates must not look like commits, because a safe
+   * entry may be uncommitted.
    */
   look?: Fate | "committed" | "uncommitted" | "dim" | "ghost" | undefined;
   ring?: "new" | "picked" | "wrong" | undefined;
