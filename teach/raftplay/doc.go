@@ -34,8 +34,7 @@
 //     the learner has to expose one.
 //   - A sentence is routine if it says only that a request or an election went as usual.
 //   - A tag says what a sentence is about, so that rewording it never changes what the narrator does. To withdraw a
-//     sentence is to delete it from the current turn. For example, "Ann asks S1" is withdrawn when Ann gets her
-//     response.
+//     sentence is to delete it from the current turn, as the response to a read does with "Ann asks S1".
 //   - A sentence about an election is moot if its message turned out to change nothing; see findMoot.
 //   - A fact is news if it has not been reported yet; see factSet.
 //

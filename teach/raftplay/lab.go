@@ -145,16 +145,12 @@ func (r *Recorder) Flying() (list []Message) {
 			continue
 		}
 
+		// A lost Raft message has no effect, and its sender keeps repeating it. So it is drawn like a heartbeat, which
+		// playback does not slow down for.
 		m.Fate = delivered
 		if v.Lost {
 			m.Fate = Lost
-		}
-
-		// A lost Raft message has no effect, and its sender keeps repeating it. So it is drawn like a heartbeat, which
-		// playback does not slow down for.
-		isBetweenMembers := v.Message != nil
-		if v.Lost && isBetweenMembers {
-			m.Minor = true
+			m.Minor = m.Minor || v.Message != nil
 		}
 		list = append(list, m)
 	}

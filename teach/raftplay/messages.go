@@ -171,11 +171,7 @@ func (r *Recorder) drawOnce(f *flight, request *raft.AppendEntries, m Message) M
 // describeElection returns the arrow for a request for a vote or a pre-vote, or for the reply to one. Any other message
 // gets no label.
 func (r *Recorder) describeElection(f *flight) Message {
-	term := ""
-	if r.Shows(Terms) {
-		term = fmt.Sprint("term ", f.message.MessageTerm())
-	}
-
+	term := fmt.Sprint("term ", f.message.MessageTerm())
 	switch m := f.message.(type) {
 	case *raft.RequestVote:
 		request := Message{Label: "vote?", Tone: ToneVote}
@@ -192,7 +188,7 @@ func (r *Recorder) describeElection(f *flight) Message {
 			yes = "yes, again"
 		}
 		reply := newReply(m.Granted, yes, "no")
-		if m.Term != f.to.Term && term != "" {
+		if m.Term != f.to.Term && r.Shows(Terms) {
 			reply.Label += ", " + term
 		}
 		return reply

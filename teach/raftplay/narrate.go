@@ -313,18 +313,13 @@ func (r *Recorder) describeMessage(e *trace.Event) {
 }
 
 // delivery returns the arrival of a message in this step, if there is exactly one.
-func (r *Recorder) delivery() (only *trace.Event) {
+func (r *Recorder) delivery() *trace.Event {
 	events := r.world.Events()
-	for i := range events {
-		if events[i].Kind != trace.MessageDelivered {
-			continue
-		}
-		if only != nil {
-			return nil
-		}
-		only = &events[i]
+	isDelivery := func(e trace.Event) bool { return e.Kind == trace.MessageDelivered }
+	if i := slices.IndexFunc(events, isDelivery); i >= 0 && !slices.ContainsFunc(events[i+1:], isDelivery) {
+		return &events[i]
 	}
-	return only
+	return nil
 }
 
 // conclude adds the sentences that close a turn. They report what has failed to happen: candidates that have not won,

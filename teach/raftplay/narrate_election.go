@@ -46,7 +46,7 @@ func (r *Recorder) isOver(a attempt) bool {
 // term, which e.Reason gives.
 func (r *Recorder) describeStepDown(e *trace.Event) {
 	if e.Term == r.before[e.Member].Term {
-		r.addAbout(e.Member, withReason("gives up its crown", e.Reason), "give up their crowns").tag.kind = aftermath
+		r.addAbout(e.Member, withReason("gives up its crown", e.Reason), "").tag.kind = aftermath
 		return
 	}
 
@@ -64,8 +64,7 @@ func (r *Recorder) describeStepDown(e *trace.Event) {
 	s.tag.kind = aftermath
 }
 
-// describeRole reports that a member wins an election, starts one, or gives up a candidacy from an earlier turn.
-// narrateStep has already reported a leader that steps down.
+// describeRole reports a member's new role or term. narrateStep has already reported a leader that steps down.
 func (r *Recorder) describeRole(e *trace.Event) {
 	switch {
 	case e.Role == raft.Leader:
@@ -152,7 +151,6 @@ func (r *Recorder) describeWin(e *trace.Event) {
 	if e.Term > 1 { // the first election is only the start of the cluster
 		r.outcome = fmt.Sprintf("%s leads now, in term %d.", raft.Name(e.Member), e.Term)
 	}
-
 	r.foldElections()
 
 	// A sole voter wins without sending its request.
@@ -191,12 +189,12 @@ func (r *Recorder) foldElections() {
 	if rest := r.sentences[first+1:]; r.SummarizesElections && slices.ContainsFunc(rest, isWin) {
 		rest = slices.DeleteFunc(rest, func(s sentence) bool { return s.tag.kind >= candidacy })
 		r.sentences = r.sentences[:first+1+len(rest)]
-		r.add("More elections follow, because no leader lasts.").tag.kind = aftermath
+		r.add("More elections follow.").tag.kind = aftermath
 	}
 }
 
-// describeRivals says why other members are still leaders although this turn has elected one:
-// they have not heard of that election, or a wrong rule has let them win the same term.
+// describeRivals says why other members are still leaders although this turn has elected one: they have not heard of
+// that election, or a wrong rule has let them win the same term.
 func (r *Recorder) describeRivals() {
 	leads := func(id raft.ID) bool { return r.world.Replica(id) != nil && r.state(id).Role == raft.Leader }
 	if r.SummarizesReplication || r.winner == 0 || !leads(r.winner) {
@@ -227,9 +225,7 @@ func (r *Recorder) summarizeElections() (sentences []sentence) {
 
 		if s.hasTimedOut && !isMoot[i] && !hasCause[s.subject] {
 			s.Text = "hears no leader, and " + s.Text
-			if s.plural != "" {
-				s.plural = "hear no leader, and " + s.plural
-			}
+			s.plural = "hear no leader, and " + s.plural
 			hasCause[s.subject] = true
 		}
 		sentences = append(sentences, s)

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 	"unicode"
 
 	"github.com/castaway-kv/castaway/internal/english"
@@ -46,14 +45,14 @@ func (r *Recorder) isInTitle() bool {
 // quorumTag is the tag of the sentences of describeQuorum.
 var quorumTag = tag{kind: quorumCount}
 
-// describeQuorum says, with ExplainsQuorum, whether the leader still reaches a quorum after a fault or a repair. It
+// describeQuorum says whether the leader still reaches a quorum after a fault or a repair. It
 // says nothing if the leader reaches all voters, or has been replaced without noticing. The sentences replace those
 // about an earlier fault of this turn.
 func (r *Recorder) describeQuorum() {
 	r.withdraw(quorumTag)
 	leader := r.world.Leader()
 	knowsSuccessor := func(id raft.ID) bool { return r.state(id).Last.Term > r.state(leader).Term }
-	if !r.ExplainsQuorum || leader == 0 || r.state(leader).Members.Joint() ||
+	if r.DoubtsRules || leader == 0 || r.state(leader).Members.Joint() ||
 		slices.ContainsFunc(r.world.MemberIDs(), knowsSuccessor) {
 		return
 	}
@@ -64,11 +63,8 @@ func (r *Recorder) describeQuorum() {
 	side := fmt.Sprintf("The leader, %s, has %d of %d on its side", raft.Name(leader), reached, voters)
 	switch {
 	case !hasQuorum && !r.world.Config().Options.CheckQuorum:
-		subject := raft.Name(leader)
-		if r.ExplainsSettings {
-			subject = "Unlike etcd, " + subject
-		}
-		r.add("%s: no quorum. %s doesn’t check that, and keeps its crown.", side, subject).tag = quorumTag
+		text := "%s: no quorum. Unlike etcd, %s doesn’t check that, and keeps its crown."
+		r.add(text, side, raft.Name(leader)).tag = quorumTag
 		if followers := r.oneWayFollowers(leader); len(followers) > 0 {
 			verb := english.Plural(len(followers), "gets", "get")
 			r.add("%s still %s its heartbeats, so nobody takes over.", listMembers(followers), verb).tag = quorumTag
@@ -240,22 +236,8 @@ func Title(a action.Action) string {
 }
 
 // Clause returns the title of an action as it appears in the middle of a sentence: "crash S1", or "S1 resumes".
-func Clause(a action.Action) string {
-	switch request := a.(type) {
-	case action.StartWatch:
-		return DisplayName(request.Client) + " " + IntentOf(a).String()
-	case action.Invoke:
-		return DisplayName(request.Client) + " " + IntentOf(a).String()
-	}
-	if command := cmp.Or(shortTitle(a), clientTitle(a)); command != "" {
-		return strings.ToLower(command[:1]) + command[1:] // it begins with a verb
-	}
-	return display.Clip(trace.DescribeAction(a))
-}
-
-// shortTitle returns the title of a common move on members or their messages, or "" for any other action.
-func shortTitle(a action.Action) string {
-	targets := action.Targets(a)
+func Clause(whole action.Action) string {
+	a, targets := whole, action.Targets(whole)
 	if each, ok := a.(action.Each); ok {
 		a = each.Action
 		targets = each.Members
@@ -263,27 +245,31 @@ func shortTitle(a action.Action) string {
 	whom := cmp.Or(listMembers(targets), "all")
 
 	switch a := a.(type) {
+	case action.StartWatch:
+		return DisplayName(a.Client) + " " + IntentOf(a).String()
+	case action.Invoke:
+		return DisplayName(a.Client) + " " + IntentOf(a).String()
 	case action.Crash:
-		return "Crash " + whom
+		return "crash " + whom
 	case action.Restart:
-		return "Restart " + whom
+		return "restart " + whom
 	case action.Pause:
-		return "Pause " + whom
+		return "pause " + whom
 	case action.Timeout:
-		return "Let " + whom + " ask for votes"
+		return "let " + whom + " ask for votes"
 	case action.Transfer:
-		return "Make " + whom + " the leader"
+		return "make " + whom + " the leader"
 	case action.Partition:
 		if a.OneWay {
-			return fmt.Sprintf("Cut the way from %s to %s", listMembers(a.A), listMembers(a.B))
+			return fmt.Sprintf("cut the way from %s to %s", listMembers(a.A), listMembers(a.B))
 		}
-		title := "Cut off " + listMembers(a.A)
+		title := "cut off " + listMembers(a.A)
 		if len(a.B) > 0 {
 			title += " from " + listMembers(a.B)
 		}
 		return title
 	case action.Heal:
-		title := "Reconnect " + cmp.Or(listMembers(a.A), "all")
+		title := "reconnect " + cmp.Or(listMembers(a.A), "all")
 		if len(a.B) > 0 {
 			title += " with " + listMembers(a.B)
 		}
@@ -291,39 +277,27 @@ func shortTitle(a action.Action) string {
 	case action.SlowDisk:
 		disks := english.Plural(len(targets), "the disk", "the disks") + " of " + whom
 		if a.Factor == 1 {
-			return "Restore the speed of " + disks
+			return "restore the speed of " + disks
 		} else if !a.SnapshotsOnly {
-			return fmt.Sprintf("Slow %s down %d times", disks, a.Factor)
+			return fmt.Sprintf("slow %s down %d times", disks, a.Factor)
 		}
 	case action.SaveSnapshot:
-		return "Back up the store of " + whom
+		return "back up the store of " + whom
 	case action.EndFaults, action.Settle:
-		return "End all faults"
+		return "end all faults"
 	case action.MessageFault:
-		return fmt.Sprintf("%s %v from %s to %s", english.Capitalize(a.Fault.String()), a.Message.Kind,
-			raft.Name(a.Message.From), raft.Name(a.Message.To))
-	}
-	return ""
-}
-
-// clientTitle returns the title of a common move of a client, or "" for any other action.
-func clientTitle(a action.Action) string {
-	switch a := a.(type) {
+		m := a.Message
+		return fmt.Sprintf("%v %v from %s to %s", a.Fault, m.Kind, raft.Name(m.From), raft.Name(m.To))
 	case action.PauseClient:
-		return "Pause " + a.Client
+		return "pause " + a.Client
 	case action.ResumeClient:
-		return "Wake " + a.Client + " up"
+		return "wake " + a.Client + " up"
 	case action.When:
-		f, ok := a.Action.(action.RequestFault)
-		if !ok || f.Fault != action.Drop || f.Client == "" {
-			return ""
+		if f, ok := a.Action.(action.RequestFault); ok && f.Fault == action.Drop && f.Client != "" {
+			return "drop " + f.Client + "’s next " + map[bool]string{false: "request", true: "response"}[f.Response]
 		}
-		if f.Response {
-			return "Drop " + f.Client + "’s next response"
-		}
-		return "Drop " + f.Client + "’s next request"
 	}
-	return ""
+	return display.Clip(trace.DescribeAction(whole))
 }
 
 // Intent is what a client does with a request or a watch, such as "writes" and "sushi".

@@ -231,9 +231,7 @@ func (r *Recorder) describeLogCheck(follower, leader raft.ID, m *raft.AppendEntr
 	}
 
 	prev, exists := r.entry(follower, m.Prev.Index)
-	if m.Prev.Index == 0 {
-		exists = true // every log has the position before its first entry
-	}
+	exists = exists || m.Prev.Index == 0 // every log has the position before its first entry
 	if !exists || !r.rules.PrevMatches(prev.Term, m.Prev.Term) {
 		r.describeRejection(follower, leader, m, exists)
 		return
@@ -328,9 +326,7 @@ func (r *Recorder) describeLoss(follower, leader raft.ID, m *raft.AppendEntries)
 	if missed := r.listEntries(lacking); missed != "" {
 		// A partition drops m in the very step in which the leader appends its entries. narrateStep describes the log
 		// last, but the sentence about the append has to come first.
-		if r.TracksRequests {
-			r.describeLog(leader)
-		}
+		r.describeLog(leader)
 		r.addAbout(follower, "does not get "+missed, "don’t get "+missed).tag.kind = routine
 	}
 	if !r.SummarizesReplication && r.Shows(Commits) {

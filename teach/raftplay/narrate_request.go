@@ -158,7 +158,8 @@ func (r *Recorder) describeRead(x *waitingRequest, op *record.Op) {
 		text, plural = "looks at its own copy, and asks nobody", "look at their own copies, and ask nobody"
 	case m.Role == raft.Leader && m.Reads > 0:
 		text = "asks the others whether it still leads"
-		if voters := len(m.Members.Voters); r.ExplainsQuorum && !m.Members.Joint() {
+		if !r.DoubtsRules && !m.Members.Joint() {
+			voters := len(m.Members.Voters)
 			text += fmt.Sprintf(", which %d of %d must confirm", r.Quorum(voters), voters)
 		}
 	case hasAskedLeader:
@@ -250,7 +251,7 @@ func (r *Recorder) formatRefusal(op *record.Op) string {
 		}
 		return text
 	case errors.Is(op.Err, kv.ErrLeaderChanged):
-		return fmt.Sprintf("%s’s view of who leads has changed, so it tells %s that the request has failed.", member, client)
+		return fmt.Sprintf("%s’s view of who leads has changed, so it fails %s’s request.", member, client)
 	}
 	reason := strings.TrimPrefix(strings.TrimPrefix(op.Err.Error(), "etcdserver: "), "mvcc: ")
 	store := r.world.Store(op.Member)
@@ -382,10 +383,10 @@ func (r *Recorder) describeWaitingRequests(isAtRest bool) {
 	}
 }
 
-// describeLearnersCopies says, with ExplainsQuorum, which learners have the uncommitted entry of x. Their copies don't
+// describeLearnersCopies says which learners have the uncommitted entry of x. Their copies don't
 // count, so the picture shows more copies than the previous sentence has named.
 func (r *Recorder) describeLearnersCopies(x *waitingRequest) {
-	if !r.ExplainsQuorum || !x.awaitsCommit() || !r.hasEntry(x) {
+	if r.DoubtsRules || !x.awaitsCommit() || !r.hasEntry(x) {
 		return
 	}
 

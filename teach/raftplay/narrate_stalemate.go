@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"time"
 
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
@@ -30,30 +29,33 @@ func (r *Recorder) describeLostElections() {
 	var stuck, hopeful []raft.ID
 	var stuckTerm, hopelessTerm raft.Term
 	for _, id := range r.candidates {
-		m := r.state(id)
+		m := r.world.Member(id)
+		if m.Paused || (m.Role != raft.Candidate && m.Role != raft.PreCandidate) {
+			continue
+		}
+
 		reached := len(r.reachableVoters(id))
 		voters := len(m.Members.Voters)
 		isHopeless := !r.rules.IsQuorum(reached, voters)
 		if isHopeless && r.SummarizesReplication && !r.saidOfElection.isNews("hopeless", id, reached) {
 			continue
 		}
-		if m.Role == raft.Candidate && isHopeless {
-			hopelessTerm = max(hopelessTerm, m.Term)
-		} else if !isHopeless && (m.Role == raft.Candidate || m.Role == raft.PreCandidate) {
+		if !isHopeless {
 			hopeful = append(hopeful, id)
+		} else if m.Role == raft.Candidate {
+			hopelessTerm = max(hopelessTerm, m.Term)
 		}
 
 		switch {
-		case m.Role != raft.Candidate && m.Role != raft.PreCandidate: // it has won, or follows again
 		case !isHopeless && slices.Contains(r.repeaters, id):
 			stuck = append(stuck, id)
 			stuckTerm = max(stuckTerm, m.Term)
-		case !slices.Contains(r.heard, id) && (reached == 1 || !r.awaitsReplies(&m)):
+		case !slices.Contains(r.heard, id) && !r.awaitsReplies(&m.State):
 			r.addAbout(id, "is not heard by anybody", "are not heard by anybody")
 		case isHopeless:
 			count := fmt.Sprintf("can reach only %d of %d voters, which is too few", reached, voters)
 			r.addAbout(id, count, count).IsDecision = true
-		case m.Role == raft.Candidate && !r.awaitsReplies(&m):
+		case m.Role == raft.Candidate && !r.awaitsReplies(&m.State):
 			count := fmt.Sprintf(" %d of %d votes, which is too few", len(m.Granted), voters)
 			r.addAbout(id, "has"+count, "each have"+count).IsDecision = true
 		}
@@ -85,7 +87,8 @@ func (r *Recorder) whyNobodyWins(candidates []raft.ID) string {
 		times = append(times, r.timeToWin(id))
 	}
 
-	deadline := func(id raft.ID) time.Duration { return r.world.Member(id).TimerUntil }
+	isSplit := len(candidates) > 1 && r.hasSplitVotes
+	isInStep := isSplit && r.world.Member(candidates[0]).TimerUntil == r.world.Member(candidates[1]).TimerUntil
 	timeout := r.world.Config().Timing.Election
 	switch best := slices.MinFunc(times, compareVoteTimes); {
 	case best.total > timeout.Min:
@@ -95,11 +98,11 @@ func (r *Recorder) whyNobodyWins(candidates []raft.ID) string {
 		}
 		return fmt.Sprintf("Because %s, winning takes about %v, but the election timeout is %s.",
 			cause, best.total, formatRange(timeout))
-	case len(candidates) > 1 && timeout.Min == timeout.Max && deadline(candidates[0]) == deadline(candidates[1]):
+	case isInStep && timeout.Min == timeout.Max:
 		return "Without random timers, they time out together in each term, and split the votes again."
 	case r.hasLostBallots:
 		return "The network loses some of the requests or the votes."
-	case len(candidates) > 1 && r.hasSplitVotes:
+	case isSplit:
 		return "Several candidates have asked at about the same time, which splits the votes."
 	}
 	return ""
@@ -117,8 +120,8 @@ func (r *Recorder) timeToWin(candidate raft.ID) voteTime {
 	own := display.SyncTime(r.world, candidate)
 	times := []voteTime{{total: own, longestSync: own}}
 	for _, id := range r.reachableVoters(candidate) {
-		if sync := display.SyncTime(r.world, id); id != candidate {
-			roundTrip := latency(candidate, id) + latency(id, candidate)
+		if id != candidate {
+			sync, roundTrip := display.SyncTime(r.world, id), latency(candidate, id)+latency(id, candidate)
 			times = append(times, voteTime{own + sync + roundTrip, roundTrip, max(own, sync)})
 		}
 	}

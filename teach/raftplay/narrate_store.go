@@ -49,9 +49,6 @@ const (
 	left
 )
 
-// hasKey reports whether the waiter's key was still in the store after the last entry that was described.
-func (x *waiter) hasKey() bool { return x.state == queued || x.state == holding }
-
 // prize returns what x achieves once its key is the oldest in its queue, as the predicate of a sentence.
 func (x *waiter) prize() string {
 	if x.isElection {
@@ -199,7 +196,8 @@ func (r *Recorder) describeValues(op *record.Op, response kv.RangeResponse) {
 		text := "%s finds %d keys%s, and sends %s only %d because of the limit."
 		r.add(text, member, response.Count, when, client, len(response.KVs)).tag.kind = routine
 	case !isSingleValue:
-		r.add("%s finds %s for %s%s.", member, english.Count(int(response.Count), "key"), client, when).tag.kind = routine
+		keys := english.Count(int(response.Count), "key")
+		r.add("%s finds %s for %s%s.", member, keys, client, when).tag.kind = routine
 	case read == healthCheck && len(response.KVs) == 0:
 		r.addAbout(op.Member, "serves a read, and so counts as healthy", "serve a read, and so count as healthy")
 	case len(response.KVs) == 0:
@@ -480,8 +478,7 @@ func (r *Recorder) describeQueues(member raft.ID, client string) {
 	for i := range r.waiters {
 		x := &r.waiters[i]
 		_, exists := state.Value(store, x.Key)
-		isJustDeleted := x.hasKey() && !exists
-		if !isJustDeleted {
+		if hadKey := x.state == queued || x.state == holding; exists || !hadKey {
 			continue
 		}
 

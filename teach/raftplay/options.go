@@ -31,8 +31,8 @@ type Options struct {
 	IsLive bool
 	// HasTitles is set if the page names each action with [Title], so that no sentence has to repeat it.
 	HasTitles bool
-	// DoubtsRules is set if the reader is looking for a wrong rule. The recorder then does not say which side has a
-	// quorum, and reports what a leader was told instead of what its followers have.
+	// DoubtsRules is set if the reader is looking for a wrong rule. The recorder then does not say who has a quorum
+	// or why nobody wins, and reports what a leader was told instead of what its followers have.
 	DoubtsRules bool
 
 	// These options shorten the narration.
@@ -48,8 +48,6 @@ type Options struct {
 
 	// These options add to the narration, or to the pictures.
 
-	// ExplainsQuorum says after each fault whether the leader still reaches a quorum, and which copies don't count.
-	ExplainsQuorum bool
 	// ExplainsSettings says where PreVote or another of etcd's settings makes a difference.
 	ExplainsSettings bool
 	// ExplainsSafety points out violated properties and stale reads, and says whether an erased write matters.
@@ -74,7 +72,6 @@ func LabOptions(follows func(client string) bool) Options {
 		SummarizesElections:   true,
 		SummarizesReplication: true,
 
-		ExplainsQuorum:   true,
 		ExplainsSettings: true,
 		ExplainsSafety:   true,
 		TracksRequests:   true,
@@ -87,13 +84,5 @@ func LabOptions(follows func(client string) bool) Options {
 func LevelOptions(topics []Topic) Options {
 	// The lessons on voting draw the votes.
 	knowsVoting := slices.Contains(topics, Terms) && !slices.Contains(topics, Votes)
-
-	return Options{
-		Topics: topics,
-
-		DoubtsRules: true,
-
-		SummarizesElections: knowsVoting,
-		OmitsFallbacks:      true,
-	}
+	return Options{Topics: topics, DoubtsRules: true, SummarizesElections: knowsVoting, OmitsFallbacks: true}
 }

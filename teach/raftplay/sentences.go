@@ -42,7 +42,7 @@ const (
 	savedSnapshot
 
 	// These are the stages of an election. A logRefusal is a refusal because the candidate's log is behind, and the
-	// aftermath is what follows from an election, such as a leader that steps down.
+	// aftermath is what follows from an election, such as a leader that steps down. foldElections needs them last.
 	candidacy
 	vote
 	refusal
@@ -111,12 +111,10 @@ func merge(sentences []sentence) (groups []group) {
 		isAlike := func(g group) bool { return g.Text == s.Text && g.IsRoutine == s.IsRoutine }
 		hasSubject := func(g group) bool { return slices.Contains(g.subjects, s.subject) }
 		i := slices.IndexFunc(groups, isAlike)
-		if s.subject == 0 {
-			groups = append(groups, group{sentence: s})
-		} else if i < 0 || s.plural == "" || slices.ContainsFunc(groups[i+1:], hasSubject) {
-			groups = append(groups, group{s, []raft.ID{s.subject}})
-		} else {
+		if s.plural != "" && s.tag.kind != win && i >= 0 && !slices.ContainsFunc(groups[i+1:], hasSubject) {
 			groups[i].subjects = with(groups[i].subjects, s.subject)
+		} else {
+			groups = append(groups, group{s, []raft.ID{s.subject}})
 		}
 	}
 	return groups
@@ -127,14 +125,13 @@ func (r *Recorder) notes() (notes []Note) {
 	var lastSubjects []raft.ID
 	beat := 0
 	for _, s := range merge(r.summarizeElections()) {
-		subjects := s.subjects
 		// A long list of members is not repeated in the next sentence.
-		if len(subjects) > 2 && slices.Equal(subjects, lastSubjects) {
+		if len(s.subjects) > 2 && slices.Equal(s.subjects, lastSubjects) {
 			s.Text = "They " + s.plural + "."
-		} else if len(subjects) > 0 {
-			s.Text = listMembers(subjects) + " " + english.Plural(len(subjects), s.Text, s.plural) + "."
+		} else if s.subject != 0 {
+			s.Text = listMembers(s.subjects) + " " + english.Plural(len(s.subjects), s.Text, s.plural) + "."
 		}
-		lastSubjects = subjects
+		lastSubjects = s.subjects
 
 		// A sentence appears no earlier than the one before it, and no later than the last beat.
 		beat = min(max(beat, s.Beat), max(0, len(r.beats)-1))

@@ -79,7 +79,7 @@ var topics = []raftplay.Topic{
 // culprit, unless that is 0, gets a turn of its own, whose index is returned too.
 func Narrate(c *fuzz.Case, culprit int64) (turns []raftplay.Turn, culpritTurn int) {
 	w, _ := raftsim.New(c.WithBugApplied().Config) // a counterexample is valid
-	r := raftplay.NewRecorder(w, raftplay.Options{Topics: topics})
+	r := raftplay.NewRecorder(w, raftplay.Options{Topics: topics, DoubtsRules: true})
 	endTurn := func() {
 		if t := r.EndTurn(); len(t.Narration) > 0 {
 			turns = append(turns, raftplay.Turn{Beats: []raftplay.Beat{t.Still()}, Narration: t.Narration})
