@@ -100,3 +100,9 @@ test.each([
   const firstThree = searchSite(query).slice(0, 3);
   expect(firstThree.map((result) => result.url).join(" ")).toContain(url);
 });
+
+test("a node that is added or removed is a member, but a single node isn't", () => {
+  expect(searchSite("remove a node")).toEqual(searchSite("remove a member"));
+  expect(searchSite("adding nodes")).toEqual(searchSite("adding members"));
+  expect(searchSite("single node")[0]?.heading).toMatch(/node/i);
+});

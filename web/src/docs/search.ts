@@ -37,6 +37,15 @@ function splitQuery(query: string): string[] {
   return topical.length > 0 ? topical : words;
 }
 
+/**
+ * Returns a query in etcd's terms, in which a cluster's nodes are its members. That applies only if the query does
+ * something to a node, because "Node" and "a single node" have their own pages.
+ */
+const inEtcdTerms = (query: string) =>
+  /\b(add|remov|delet|replac|join|promot|restart|crash|kill|isolat|paus)/i.test(query)
+    ? query.replace(/(?<![\w-])(?:node|peer|replica)(s?)\b/gi, "member$1")
+    : query;
+
 /** Drops an ending. Terms match as prefixes, so "expires" then finds "expire", "expired" and "expiry". */
 const stem = (term: string) => term.toLowerCase().replace(/(?<=\w{4})(ing|ed|es|e)$|(?<=\w\w[^s])s$/, "");
 
@@ -64,7 +73,8 @@ export function createSearch(entries: SearchEntry[]): Search {
   /** Returns how many typing errors a term must have: the fewest with which it is a word of the index. */
   const minTypos = (term: string) => [0, 1, 2].find((n) => n < term.length / 2 && matches(term, n)) ?? 0;
 
-  return (query) => {
+  return (typed) => {
+    const query = inEtcdTerms(typed);
     const phrase = query.trim().toLowerCase();
     const isSingleWord = splitQuery(query).length === 1;
     const hits = index.search(query, {
