@@ -219,13 +219,13 @@ func (a Disconnect) validate(s Scope) error { return validateClient(s, a.Client)
 
 func (a Disconnect) retarget(renamer) Action { return a }
 
-// CheckClientName returns an error unless a scenario can have a client of that name: 1 to 32 letters, digits, -, _ and
-// /, not starting with -.
+// CheckClientName returns an error unless a scenario can have a client of that name: 1 to 32 ASCII letters, digits, -,
+// _ and /, not starting with -.
 func CheckClientName(name string) error {
 	const maxLength = 32
 	plain := strings.Trim(name, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_/") == ""
 	if name == "" || len(name) > maxLength || !plain || name[0] == '-' {
-		return fmt.Errorf("%s is not a client's name: expected 1 to %d letters, digits, -, _ and /",
+		return fmt.Errorf("%s is not a client's name: expected 1 to %d ASCII letters, digits, -, _ and /",
 			syntax.Quote(name), maxLength)
 	}
 	return nil

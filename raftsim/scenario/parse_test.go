@@ -229,7 +229,7 @@ func TestParseErrors(t *testing.T) {
 		{"workload", head + "client A cas-countr x\nrun 3s\n", `line 2, column 22: client: unknown workload "cas-countr": did you mean "cas-counter"?`},
 		{"no workload", head + "client A\nrun 3s\n", `line 2, column 9: client: the line ends too early: expected a workload: register, cas-counter, bank, lock, fenced-lock, election, lease, mixed, watch or manual`},
 		{"no name", head + "client manual\nrun 3s\n", `line 2, column 8: client: expected a name before manual`},
-		{"name", head + "client A@S1 manual\nrun 3s\n", `line 2, column 8: client: "A@S1" is not a client's name: expected 1 to 32 letters, digits, -, _ and /`},
+		{"name", head + "client A@S1 manual\nrun 3s\n", `line 2, column 8: client: "A@S1" is not a client's name: expected 1 to 32 ASCII letters, digits, -, _ and /`},
 		{"name twice", head + "client A A manual\nrun 3s\n", `line 2, column 10: client: client A is named twice`},
 		{"client twice", head + "client A manual\nclient A manual\nrun 3s\n", `line 3, column 8: client: client A already exists`},
 		{"setting of manual", head + "client A manual think 1ms\nrun 3s\n", `line 2, column 17: client: unknown setting of a client "think": expected timeout`},

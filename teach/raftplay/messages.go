@@ -111,6 +111,9 @@ func (r *Recorder) describeRaft(f flight) (m Message) {
 	switch message := f.message.(type) {
 	case *raft.AppendEntries:
 		m = r.describeAppend(&f, message)
+		if r.Shows(Terms) {
+			m.Term = uint64(termOf(message))
+		}
 	case *raft.AppendEntriesReply:
 		m = r.describeAppendReply(&f, message)
 	case *raft.InstallSnapshot:
@@ -266,6 +269,14 @@ func (r *Recorder) describeAppend(f *flight, request *raft.AppendEntries) Messag
 		return heartbeat("I lead", true)
 	}
 	return Message{}
+}
+
+// termOf returns the term whose color the arrow for request has.
+func termOf(request *raft.AppendEntries) raft.Term {
+	if n := len(request.Entries); n > 0 {
+		return request.Entries[n-1].Term
+	}
+	return request.Term
 }
 
 // raisesCommit reports whether request raises its receiver's commit index. matches is the result of the consistency

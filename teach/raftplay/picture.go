@@ -93,6 +93,8 @@ type Message struct {
 	Label   string   `json:"label"`
 	Details []string `json:"details,omitempty"`
 	Tone    Tone     `json:"tone"`
+	// Term is set for an AppendEntries if terms are shown. It is that of its last entry, or else that of its sender.
+	Term uint64 `json:"term,omitempty"`
 	// Fate is empty if the message has arrived.
 	Fate Fate `json:"fate,omitempty"`
 	// Minor is set for background traffic, such as a heartbeat. Its arrow does not replace that of an earlier message.

@@ -34,7 +34,7 @@ function findLayoutProblems() {
     for (let e = element; e; e = e.parentElement) {
       const { overflow, clipPath } = getComputedStyle(e);
       if (clipPath !== "none") return { left: 0, top: 0, right: 0, bottom: 0 };
-      if (e !== element && overflow !== "visible") part = intersect(part, e.getBoundingClientRect());
+      if (overflow !== "visible") part = intersect(part, e.getBoundingClientRect());
     }
     return part;
   };

@@ -115,7 +115,8 @@ func chooseMessages(all []raftplay.Message, cuts []display.BlockedLink, arrivals
 		case !carriesEntries:
 			chosen = append(chosen, m)
 		case isClaimed: // the page draws no logs, so all that matters is who sent the entries
-			chosen = append(chosen, raftplay.Message{From: m.From, To: m.To, Label: "I lead", Tone: m.Tone})
+			m.Label, m.Details = "I lead", nil
+			chosen = append(chosen, m)
 		}
 	}
 	return chosen

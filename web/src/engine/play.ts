@@ -65,6 +65,8 @@ export interface Message {
   label: string;
   details?: string[];
   tone: Tone;
+  /** Term is set for an AppendEntries if terms are shown. It is that of its last entry, or else that of its sender. */
+  term?: number;
   /** Fate is empty if the message has arrived. */
   fate?: Fate;
   /** Minor is set for background traffic, such as a heartbeat. Its arrow does not replace that of an earlier message. */

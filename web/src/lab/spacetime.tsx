@@ -7,6 +7,7 @@ import { svgButton } from "../shared/figure/targets";
 import { px } from "../shared/geometry";
 import { type Player, useFrame } from "../shared/player";
 import { useSize } from "../shared/size";
+import { termClass } from "../shared/term";
 import { formatDuration, millisecond, second } from "../shared/time";
 import { nameMessage, openMessage } from "./message";
 
@@ -115,7 +116,8 @@ interface RowProps {
 }
 
 function Row({ player, message, from, to, width, isFlying, isTabStop }: RowProps) {
-  const { label, details, tone, fate, arrives = 0 } = message;
+  const { label, details, term, fate, arrives = 0 } = message;
+  const tone = term ? `${message.tone} ${termClass(term)}` : message.tone;
   const group = useRef<SVGGElement>(null);
   const whole = details ? `${label} · ${details.join(", ")}` : label;
   const text = textWidth(whole, 12) < (width - timeWidth) * 0.6 ? whole : label;

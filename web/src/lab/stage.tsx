@@ -5,6 +5,7 @@ import type { Frame } from "../engine/types";
 import { pathOf, type Router } from "../shared/figure/routes";
 import { Scene, targetNameOf } from "../shared/figure/scene";
 import { narrowStage, type SceneLayout } from "../shared/figure/scene-layout";
+import { shorten } from "../shared/figure/svg-signs";
 import type { IconName, Target } from "../shared/figure/targets";
 import type { Point } from "../shared/geometry";
 import { type Player, pictureAt, useFrame } from "../shared/player";
@@ -146,10 +147,10 @@ function Network({ player, router, hasTips }: { player: Player; router: Router; 
       <rect class="ground" width="100%" height="100%" />
       {/* The cards cover these names, except in a saved picture. */}
       {[...router.shapes].map(
-        ([name, { x, y, round }]) =>
+        ([name, { x, y, width, round }]) =>
           !round && (
-            <text key={name} x={x} y={y + 5}>
-              {name}
+            <text key={name} x={x} y={y + 5} font-size={16}>
+              {shorten(name, 16, width)}
             </text>
           ),
       )}

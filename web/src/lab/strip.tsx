@@ -1,6 +1,6 @@
 import { useMemo, useRef } from "preact/hooks";
 import type { RequestSpan, Span, Step, Tenure } from "../engine/types";
-import { fittingLabel } from "../shared/figure/svg-signs";
+import { fittingLabel, shorten } from "../shared/figure/svg-signs";
 import { type Player, useFrame } from "../shared/player";
 import { useMediaQuery, useSize } from "../shared/size";
 import { termClass } from "../shared/term";
@@ -91,7 +91,7 @@ export function Strip({ player }: { player: Player }) {
         </g>
         {lanes.map(({ name, client }, i) => (
           <g key={name} transform={`translate(0 ${movesHeight + leaderHeight + (i + 0.5) * laneHeight + 1})`}>
-            <text>{name.slice(0, 6)}</text>
+            <text>{shorten(name, fontSize, namesWidth)}</text>
             <path class="lane" d={`M${left} 0H${right}`} />
             {strip.requests
               .filter((request) => request.client === client)

@@ -11,7 +11,7 @@ import {
   type Shape,
   shifted,
 } from "./routes";
-import { textWidth } from "./svg-signs";
+import { measure, textWidth } from "./svg-signs";
 
 /** A message, as every cluster figure draws it. */
 export interface Arrow {
@@ -33,7 +33,8 @@ export interface Arrow {
 
 /** Returns the size of a Pill. */
 export const sizeOf = (lines: string[], size: number) => ({
-  width: Math.max(...lines.map((line) => textWidth(line, size))) + size * 1.1,
+  // The padding makes up for a few wide characters in a user's value, but not for many.
+  width: Math.max(...lines.flatMap((line) => [textWidth(line, size) + size * 1.1, measure(line, size)])),
   height: size * (0.5 + 1.25 * lines.length),
 });
 

@@ -2,7 +2,7 @@ import type { Request, Tone } from "../../engine/play";
 import { px } from "../geometry";
 import { translate } from "./arrows";
 import type { Shape } from "./routes";
-import { textWidth } from "./svg-signs";
+import { shorten, textWidth } from "./svg-signs";
 
 /** Returns the height of a card with some requests, for a font size. Only a large card has a face. */
 export const cardHeight = (rows: number, size: number, hasFace: boolean) =>
@@ -46,7 +46,7 @@ export function ClientCard({ box, name, caption, tone, requests, size, hasFace =
             <path d={`M-6-6v3M6-6v3${mouths[tone] ?? "M-5 5Q0 8 5 5"}`} />
           </g>
           <text class="f-start" x="58" y="25" font-size="18" font-weight="700">
-            {name}
+            {shorten(name, 18, right - 58)}
           </text>
           <text class="f-start f-caption" x="58" y="45">
             {caption}

@@ -3,7 +3,7 @@ import type { KeyVersions, Marker, Revisions, Tone, Version } from "../../engine
 import type { Lane } from "../../engine/types";
 import { useSize } from "../size";
 import { RevisionPill, toneClass } from "./signs";
-import { Cross, fittingLabel, Label, Pill, pillWidth, textWidth } from "./svg-signs";
+import { Cross, fittingLabel, Label, measure, Pill, pillWidth, shorten, textWidth } from "./svg-signs";
 
 /** The columns of the figure in pixels. If not all revisions fit, the oldest are cut off. */
 interface Grid {
@@ -312,26 +312,6 @@ function visibleVersions({ versions = [] }: KeyVersions, grid: Grid) {
   return versions
     .map((version, i) => ({ version, until: versions[i + 1]?.revision ?? grid.current + 1 }))
     .filter(({ until }) => until > grid.first);
-}
-
-/** Estimates the width of any text. Users choose keys and values, which may be all capitals or Chinese. */
-function measure(text: string, size: number): number {
-  const em = (c: string) =>
-    /[ijlrtf.,:/'" ]/.test(c) ? 0.38 : /[^ -\u052f]|[mwMW@%]/.test(c) ? 1 : /\p{Lu}/u.test(c) ? 0.74 : 0.62;
-  return [...text].reduce((sum, c) => sum + em(c) * size, 0);
-}
-
-/** Shortens a text to a width. A key keeps both ends, because keys often differ only in the last part. */
-function shorten(text: string, size: number, width: number, keepEnd = false): string {
-  const characters = [...text];
-  let shown = text;
-  for (let kept = characters.length - 1; kept >= 0 && measure(shown, size) > width + 0.5; kept--) {
-    const tail = keepEnd ? Math.floor(kept / 2) : 0;
-    shown = [...characters.slice(0, kept - tail), "…", ...characters.slice(characters.length - tail)].join(
-      "",
-    );
-  }
-  return shown;
 }
 
 /** The width of .k-details, with some room for a larger font. */

@@ -6,7 +6,7 @@ import { Pill, sizeOf, translate } from "./arrows";
 import { dishes } from "./drawings";
 import { MemberShape } from "./member";
 import type { Shape } from "./routes";
-import { fittingLabel, textWidth } from "./svg-signs";
+import { fittingLabel, measure, shorten } from "./svg-signs";
 
 const smallFontOf = ({ width }: Shape) => Math.max(11, (width / 2) * 0.23);
 
@@ -52,7 +52,7 @@ export function SceneMember(props: { member: Member; shape: Shape; voters: numbe
   if (showsValue && !(dish && prefersDish)) {
     const size = Math.max(11.5, radius * 0.27);
     addText(
-      shorten(pair, Math.floor((radius * (radius < 29 ? 1.4 : 1.78)) / textWidth("x", size))),
+      labelOf(pair, size, radius * (radius < 29 ? 1.48 : radius < 42 ? 1.8 : 1.6)),
       size,
       pair.isMissing ? 450 : 700,
     );
@@ -99,9 +99,8 @@ function Dots(props: { count: number; voters: number; quorum?: number; pitch: nu
 }
 
 /** Returns "x = 19", or only the value if that is too long, or else its beginning. */
-function shorten({ text, value = "none" }: Pair, length: number): string {
-  const beginning = [...value].slice(0, length - 2).join("");
-  return [text, value].find((label) => label.length <= length) ?? `${beginning}…`;
+function labelOf({ text, value = "none" }: Pair, size: number, width: number): string {
+  return measure(text, size) <= width ? text : shorten(value, size, width);
 }
 
 function dishOf({ key, value = "" }: Pair) {
@@ -110,6 +109,9 @@ function dishOf({ key, value = "" }: Pair) {
 
 /** The colours of the terms, without the red one, which would look like harm. */
 const hues = [0, 1, 2, 3, 5];
+
+/** Returns the CSS class for the color that a SceneLog gives a term. */
+export const sceneTermClass = (term = 1) => termClass(hues[term % hues.length] ?? 1);
 
 interface SceneLogProps {
   member: Member;
@@ -157,7 +159,7 @@ export function SceneLog({ member, indexes, box, size, isRow }: SceneLogProps) {
           ? "empty"
           : missed
             ? "missed"
-            : `${termClass(hues[(term ?? 1) % hues.length] ?? 1)}${tentative ? " tentative" : ""}`;
+            : `${sceneTermClass(term)}${tentative ? " tentative" : ""}`;
         return (
           <g
             key={index}

@@ -3,11 +3,12 @@ import { useMemo, useRef, useState } from "preact/hooks";
 import type { Cluster, Member, Message, Request, Side, Tone } from "../../engine/play";
 import { centroid, heading, px } from "../geometry";
 import { type Size, useSize } from "../size";
+import { termClass } from "../term";
 import { type Arrow, Arrows, translate } from "./arrows";
 import { ClientCard } from "./client";
 import { circleAt, leftOf, pathOf, pointOn, type Router, type Shape, samplesOf, shifted } from "./routes";
 import { layOutScene, layOutStage, type SceneLayout } from "./scene-layout";
-import { SceneLog, SceneMember, savingSignOf } from "./scene-member";
+import { SceneLog, SceneMember, savingSignOf, sceneTermClass } from "./scene-member";
 import { textWidth } from "./svg-signs";
 import { attributesOf, badgeOf, Scissors, type Target, TargetButton } from "./targets";
 
@@ -230,7 +231,8 @@ function arrowsOf(
       key,
       from: last.from,
       to: last.to,
-      tone,
+      // In the lab, the logs are a figure of their own, which has one more color.
+      tone: last.term ? `${tone} ${(now === undefined ? sceneTermClass : termClass)(last.term)}` : tone,
       labels,
       lostAt,
       dotted,

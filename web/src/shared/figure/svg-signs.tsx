@@ -4,6 +4,40 @@ import { toneClass } from "./signs";
 /** Estimates the width of a label, erring on the wide side. Measuring would need a browser. */
 export const textWidth = (text: string, size: number) => text.length * size * 0.55;
 
+/** The widths of bold characters in ems, rounded up. The first match counts. */
+const characterWidths: [RegExp, number][] = [
+  [/[ijlrtf.,:/'" ]/, 0.38],
+  [/\p{Extended_Pictographic}/u, 1.35],
+  [/[^ -\u052f]|[mwMW@%]/, 1.08],
+  [/\p{Lu}/u, 0.74],
+];
+
+/** Estimates the width of a user's text. Unlike our own labels, that might consist of wide characters only. */
+export function measure(text: string, size: number): number {
+  const em = (c: string) => characterWidths.find(([pattern]) => pattern.test(c))?.[1] ?? 0.62;
+  return [...text].reduce((sum, c) => sum + em(c) * size, 0);
+}
+
+/**
+ * Shortens a text to a width, without splitting an emoji or an accented letter. With `keepEnd`, it keeps both ends,
+ * because keys often differ only in the last part.
+ */
+export function shorten(text: string, size: number, width: number, keepEnd = false): string {
+  const fits = (shown: string) => measure(shown, size) <= width + 0.5;
+  if (fits(text)) return text;
+
+  const characters = Array.from(new Intl.Segmenter().segment(text), ({ segment }) => segment);
+  const keep = (count: number) => {
+    const tail = keepEnd ? Math.floor(count / 2) : 0;
+    return [...characters.slice(0, count - tail), "…", ...characters.slice(characters.length - tail)].join(
+      "",
+    );
+  };
+  let count = 0;
+  while (count + 1 < characters.length && fits(keep(count + 1))) count++;
+  return keep(count);
+}
+
 /** Returns the first of `labels` that fits into `width`. */
 export const fittingLabel = (labels: string[] | undefined, size: number, width: number) =>
   labels?.find((label) => textWidth(label, size) <= width);
