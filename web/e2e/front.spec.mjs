@@ -11,6 +11,7 @@ test("front page: another member takes over, and the lab continues that run", ma
   const [leader] = /S\d/.exec(await page.locator(".state").textContent());
   await page.getByRole("link", { name: "Continue in the lab" }).click();
   await expect(p.story()).toContainText(RegExp(`Ann writes pizza.*Crash S1.*${leader} hears no leader`, "s"));
+  await expect(page.locator(".notice")).toHaveCount(0);
   await p.client("Bob", "Read");
   await expect(p.lastStep()).toContainText("tells Bob pizza");
 });

@@ -11,6 +11,8 @@ type Command struct {
 	// ID is that of a raftplay.Message.
 	ID   int64 `json:"id,omitempty"`
 	IsOn bool  `json:"isOn,omitempty"`
+	// IsOwn says that the visitor has just made the run in CmdOpenLink, so that there is nothing to compare it with.
+	IsOwn bool `json:"isOwn,omitempty"`
 	// Finishes skips to the end of the step in progress before CmdMove, or to the present after CmdExtend.
 	Finishes bool `json:"finishes,omitempty"`
 	// Hash is that of a live cluster at the end of the scenario in Text, or "".

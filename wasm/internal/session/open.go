@@ -42,6 +42,9 @@ func (s *Session) open(c *protocol.Command) (err error) {
 	s.detours = nil
 	s.builder = view.Builder{}
 	s.isSaved = false
+	if c.IsOwn {
+		l.Marks = nil
+	}
 	s.linkVerifier = newLinkVerifier(l)
 
 	switch {

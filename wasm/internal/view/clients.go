@@ -10,6 +10,7 @@ import (
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/record"
 	"github.com/castaway-kv/castaway/raftsim/state"
 	"github.com/castaway-kv/castaway/teach/raftplay"
@@ -63,11 +64,14 @@ func cardsOf(r *visit.Run, harm *protocol.Cause) (cards []protocol.Card) {
 	for i, client := range r.Actors() {
 		cards = append(cards, cardOf(r, client, i))
 	}
+	isOnlyWatching := !r.HasMoves() && !r.IsLive
+	if isOnlyWatching {
+		castWorkloads(r.World(), cards)
+	}
 	if harm == nil {
 		return cards
 	}
 
-	isOnlyWatching := !r.HasMoves() && !r.IsLive
 	isUnmarked := func(c protocol.Card) bool { return c.Tone != raftplay.ToneHarm }
 	for _, bar := range slices.Backward(harm.Bars) {
 		own := slices.IndexFunc(cards, func(c protocol.Card) bool { return c.Name == bar.Client })
@@ -85,8 +89,48 @@ func cardsOf(r *visit.Run, harm *protocol.Cause) (cards []protocol.Card) {
 	return cards
 }
 
-// dishes are the values that the cards offer to write to raftplay.LunchKey.
-var dishes = []string{"pizza", "sushi", "tacos"}
+// castWorkloads gives the cards of clients that send no request to the workloads, if the scenario demonstrates a bug.
+// One without any action is left alone, because it is there for the visitor to break.
+func castWorkloads(w *raftsim.World, cards []protocol.Card) {
+	config := w.Config()
+	if config.Bug == "" || len(config.Schedule) == 0 {
+		return
+	}
+
+	isIdle := func(c protocol.Card) bool {
+		return c.Client != "" && !slices.ContainsFunc(config.Schedule, func(s action.Scheduled) bool {
+			request, _ := s.Action.(action.Invoke)
+			return request.Client == c.Client
+		})
+	}
+	for i, client := range config.Clients {
+		if spare := slices.IndexFunc(cards, isIdle); spare >= 0 && !client.Manual {
+			cards[spare] = workloadCard(w, w.Inspector().Client(i))
+		}
+	}
+}
+
+// workloadCard returns the card of a client that the visitor doesn't control.
+func workloadCard(w *raftsim.World, client raftsim.ClientView) protocol.Card {
+	c := protocol.Card{Name: client.Name, Member: int(client.Member), Status: "is idle", Tone: raftplay.ToneRequest}
+	for op := range recentOps(w, func(name string) bool { return name == client.Name }) {
+		c.Status, c.Tone = statusOf(&op)
+		c.Jobs = []protocol.Job{{Text: verdict.BarOf(&op).Request}}
+		break
+	}
+
+	c.IsPaused = client.PausedUntil > w.Now()
+	if c.IsPaused {
+		c.Status = "is paused"
+	} else if client.Claim.Token != 0 {
+		c.Status = "claims the lock"
+	}
+	return c
+}
+
+// menus has the values that each card offers to write to raftplay.LunchKey. The cards share none, so that the story can
+// tell their writes apart.
+var menus = [][]string{{"pizza", "sushi", "salad"}, {"tacos", "ramen", "bagels"}}
 
 // cardOf returns the card of one of the visitor's clients. position is its index among them.
 func cardOf(r *visit.Run, client string, position int) protocol.Card {
@@ -118,10 +162,8 @@ func cardOf(r *visit.Run, client string, position int) protocol.Card {
 // nextDish returns the value that a client would write next, given the one that it has written last and its position
 // among the cards. The result differs from both that value and the present lunch, so that the write is visible.
 func nextDish(w *raftsim.World, written string, position int) string {
-	next := 2 * position // the clients start with different dishes
-	if i := slices.Index(dishes, written); i >= 0 {
-		next = i + 1
-	}
+	dishes := menus[position]
+	next := slices.Index(dishes, written) + 1
 	if present, _ := state.Value(w.CommittedStore(), raftplay.LunchKey); dishes[next%len(dishes)] == present {
 		next++
 	}

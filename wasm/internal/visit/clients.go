@@ -139,20 +139,35 @@ func (r *Run) Endpoint(client string) raft.ID {
 	return preferred
 }
 
-// preferredEndpoint returns the member that the client's last MoveConnect up to the position names. Without such a
-// move, it returns the client's default endpoint.
+// preferredEndpoint returns the member that the client last chose up to the position, either with a MoveConnect or in
+// one of the scenario's own requests. Without such a choice, it returns the client's default endpoint.
 func (r *Run) preferredEndpoint(client string) raft.ID {
 	ids := r.world.MemberIDs()
 	preferred := r.defaultEndpoint(client)
 	for _, s := range r.steps[:len(r.played)] {
 		for _, p := range s.parts {
-			if p.kind() == protocol.MoveConnect && p.Input.Client == client && p.At <= r.world.Now() {
+			switch request, _ := p.Action.(action.Invoke); {
+			case p.At > r.world.Now():
+			case request.Client == client && request.Member > 0 && r.world.Replica(raft.ID(request.Member)) != nil:
+				preferred = r.expectedMember(client, raft.ID(request.Member))
+			case p.kind() == protocol.MoveConnect && p.Input.Client == client:
 				i := slices.IndexFunc(ids, func(id raft.ID) bool { return raft.Name(id) == p.Input.Text })
 				preferred = ids[max(0, i)] // an unknown name means the first member
 			}
 		}
 	}
 	return preferred
+}
+
+// expectedMember returns the member of the next request that came with a link if that is the client's, and otherwise
+// usual. In links of release 0.1, typed commands don't follow the scenario's own requests to their member.
+func (r *Run) expectedMember(client string, usual raft.ID) raft.ID {
+	if expected := r.expectedRequests(); len(expected) > 0 && senderOf(expected[0]) == client {
+		if members := action.Targets(expected[0].Action); len(members) > 0 && members[0] > 0 {
+			return raft.ID(members[0])
+		}
+	}
+	return usual
 }
 
 // defaultEndpoint returns the member that a client uses until the visitor chooses one. If members don't forward

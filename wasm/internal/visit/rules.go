@@ -8,6 +8,7 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/bugs"
+	"github.com/castaway-kv/castaway/raftsim/rule"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
@@ -18,6 +19,25 @@ type ruleSwitch struct {
 	name, text, source, lesson string
 	// off is the statement that turns it off, and effect says what happens then.
 	off, effect string
+}
+
+// alsoBrokenBy lists what else breaks the rule of a switch, by the statement that turns it off: other `rule`
+// statements, and the known bugs that have none.
+var alsoBrokenBy = map[string][]string{
+	"rule quorum true":               {"count-vote"},
+	"rule commit-needs-quorum false": {"acknowledge", "ack-before-fsync", "quorum-miscounted"},
+	"rule free-to-vote true":         {"forget-vote"},
+	"rule vote-is-restored false":    {"vote-is-saved-first", "vote-not-persisted", "vote-two-writes"},
+	"rule read-is-confirmed false":   {"local-leader-read", "lease-read-drift", "lease-read-transfer"},
+}
+
+// isBrokenBy reports whether a known bug or a `rule` statement replaces the rule of s, whatever its expression is.
+func (s *ruleSwitch) isBrokenBy(bug string) bool {
+	if rule.IsStatement(bug) {
+		bug, _ = rule.Cut(bug)
+	}
+	own, _ := rule.Cut(s.off)
+	return bug == own || slices.Contains(alsoBrokenBy[s.off], bug)
 }
 
 // fixedTimers stands for the one switch that is a setting, and not a rule.
@@ -83,23 +103,30 @@ const (
 
 // Rules returns the switches of the rules.
 func (r *Run) Rules() (list []protocol.Rule) {
+	var injected []string
+	if name := r.scenario.Bug(); name != "" {
+		bug, _ := bugs.Find(name)
+		injected = append(strings.Split(bug.Statement, bugs.Separator), bug.Name)
+	}
+
 	for _, s := range ruleSwitches {
+		isOff := r.isOff(&s, injected)
 		list = append(list, protocol.Rule{
-			Name: s.name, Text: s.text, Source: s.source, Effect: s.effect, Lesson: s.lesson, IsOn: !r.isOff(&s),
-			IsAttacked: r.isOff(&s) && r.hasAttackOn(s.name),
+			Name: s.name, Text: s.text, Source: s.source, Effect: s.effect, Lesson: s.lesson, IsOn: !isOff,
+			IsAttacked: isOff && r.hasAttackOn(s.name),
 		})
 	}
 	return list
 }
 
-// isOff reports whether the run has the rule of s turned off. Random timers are off if all election timeouts are equal,
-// unless they are too long to ever expire.
-func (r *Run) isOff(s *ruleSwitch) bool {
+// isOff reports whether one of the injected bugs and statements breaks the rule of s. Random timers are off if all
+// election timeouts are equal, unless they are too long to ever expire.
+func (r *Run) isOff(s *ruleSwitch, injected []string) bool {
 	election := r.world.Config().Timing.Election
 	if s.off == fixedTimers {
 		return election.Min == election.Max && election.Max < endlessTimeout
 	}
-	return r.script.draft.HasSetting(scenario.NewStatement(s.off))
+	return slices.ContainsFunc(injected, s.isBrokenBy)
 }
 
 // Options returns the names of the options that are on.
@@ -177,9 +204,10 @@ func (s Script) WithRule(name string, isOn bool) (Script, error) {
 
 // withRuleSwitch returns s with a rule turned on or off, and without any known bug. The statement overwriting is in the
 // result only if some rule is off.
-func (s Script) withRuleSwitch(rule *ruleSwitch, isOn bool) Script {
-	off := scenario.NewStatement(rule.off)
-	draft := s.draft.WithoutKeywords("bug").WithoutSetting(off).WithoutSetting(overwriting)
+func (s Script) withRuleSwitch(switched *ruleSwitch, isOn bool) Script {
+	off := scenario.NewStatement(switched.off)
+	breaksRule := func(l scenario.Statement) bool { return l.Keyword == off.Keyword && switched.isBrokenBy(l.Text()) }
+	draft := s.draft.WithoutKeywords("bug").Without(breaksRule).WithoutSetting(overwriting)
 	if !isOn {
 		draft = draft.With(off)
 	}

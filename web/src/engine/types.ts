@@ -17,6 +17,8 @@ export interface Command {
   /** ID is that of a raftplay.Message. */
   id?: number;
   isOn?: boolean;
+  /** IsOwn says that the visitor has just made the run in CmdOpenLink, so that there is nothing to compare it with. */
+  isOwn?: boolean;
   /** Finishes skips to the end of the step in progress before CmdMove, or to the present after CmdExtend. */
   finishes?: boolean;
   /** Hash is that of a live cluster at the end of the scenario in Text, or "". */

@@ -127,6 +127,8 @@ function endpointItems(player: Player, { client, member }: Card): MenuItem[] {
 function clientMenu(player: Player, card: Card, commands: MenuItem[]): MenuPage {
   const { client, name, jobs, isPaused } = card;
   const hasShell = player.live.value === null;
+  // The two clients write different numbers, so that the story can tell their writes apart.
+  const numbers = player.frame.value?.cards[0]?.client === client ? "1..10" : "11..20";
   const lease = `etcdctl put lunch ${card.dish} --lease=$(etcdctl lease grant 10 | cut -d' ' -f2)`;
   return {
     title: name,
@@ -149,7 +151,7 @@ function clientMenu(player: Player, card: Card, commands: MenuItem[]): MenuPage 
         label: "Write ten times",
         hint: "a shell loop, enough for a snapshot",
         icon: "write",
-        run: commandHandler(player, card, "for i in {1..10}; do etcdctl put n $i; done"),
+        run: commandHandler(player, card, `for i in {${numbers}}; do etcdctl put n $i; done`),
       },
       hasShell && {
         label: "Connect to",

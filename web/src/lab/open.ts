@@ -27,14 +27,10 @@ async function switchRun(player: Player, open: () => Promise<boolean>): Promise<
 
 /**
  * Opens a run, and returns whether that has worked. `source` names it in an error. If the visitor has made the run on
- * another page, `isOwn` adds it to their recent runs.
+ * another page, the command's `isOwn` adds it to their recent runs.
  */
-export function openRun(
-  player: Player,
-  command: Command,
-  source = "The run",
-  isOwn = false,
-): Promise<boolean> {
+export function openRun(player: Player, command: Command, source = "The run"): Promise<boolean> {
+  const { isOwn = false } = command;
   return switchRun(player, async () => {
     const { problem } = await player.open(command);
     if (problem) {
@@ -139,9 +135,8 @@ export async function openLink(player: Player): Promise<boolean> {
   const time = at ?? (measure === "" ? null : 0);
   const isOpen = await openRun(
     player,
-    { kind: "openLink", text: link, ...(time !== null && { time: Math.max(1, time) }) },
+    { kind: "openLink", text: link, isOwn, ...(time !== null && { time: Math.max(1, time) }) },
     "The link",
-    isOwn,
   );
   if (isOpen && showsLogs) onStage.value = "Logs";
   if (isOpen && measure !== "") view.value = "Many runs";

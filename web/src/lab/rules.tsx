@@ -37,6 +37,10 @@ const setBug = (player: Player, text: string) => player.request({ kind: "setBug"
 /** The switches of Raft's rules. */
 export function Rules({ player }: { player: Player }) {
   const setup = useFrame(player, "setup");
+  // Finding the wrong rule is the point of a challenge, so the switches would either give it away or lie.
+  const isSecret = useFrame(player, "goals").length > 0 && setup.bug !== "";
+  if (isSecret) return <footer class="rules soft">This task doesn’t show which of Raft’s rules hold.</footer>;
+
   return (
     <section class="rules" aria-label="Raft’s rules">
       <b class="desk">Raft’s rules</b>

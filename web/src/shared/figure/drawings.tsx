@@ -25,6 +25,23 @@ export const dishes: Record<string, () => ComponentChild> = {
       <path d="M-16 12a16 18 0 0 1 32 0z" fill="#f3c969" />
     </>
   ),
+  salad: () => (
+    <>
+      <path d="M-14 1q-5-10 4-11q3-8 10-3q8-5 10 3q9 1 4 11z" fill="#7fb069" />
+      <circle cx="4" cy="-5" r="3" fill="#cf5546" />
+      <path d="M-16 1H16a16 14 0 0 1-32 0z" fill="#fff" />
+    </>
+  ),
+  ramen: () => (
+    <>
+      <path d="M-12 1a12 9 0 0 1 24 0z" fill="#fbe2a0" />
+      <path d="M0-3 11-17M4-2 16-13" />
+      <path d="M-16 1H16a16 14 0 0 1-32 0z" fill="#cf5546" />
+    </>
+  ),
+  bagels: () => (
+    <path d="M-16 0a16 14 0 1 0 32 0a16 14 0 1 0-32 0M-5 0a5 4 0 1 1 10 0a5 4 0 1 1-10 0" fill="#dc9c4e" />
+  ),
 };
 
 /** A picture such as a dish, outside an SVG figure. It is as large as the font. */
