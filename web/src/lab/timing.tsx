@@ -84,11 +84,14 @@ interface SliderProps {
   value: number;
   text: string;
   onInput: (value: number) => void;
-  onRelease?: () => void;
+  /** Gets the value under the knob after a click or a drag, even if that hasn't moved it. */
+  onPointerUp?: (value: number) => void;
+  onBlur?: () => void;
 }
 
-function Slider({ name, hint, value, text, onInput, onRelease }: SliderProps) {
+function Slider({ name, hint, value, text, onInput, onPointerUp, onBlur }: SliderProps) {
   const position = scale.findLastIndex((step) => step * millisecond <= value);
+  const durationOf = (input: HTMLInputElement) => (scale[input.valueAsNumber] ?? 1) * millisecond;
   return (
     <label>
       <b>{name}</b> <span class="soft">{hint}</span> <b>{text}</b>
@@ -98,9 +101,9 @@ function Slider({ name, hint, value, text, onInput, onRelease }: SliderProps) {
         aria-valuetext={text}
         max={scale.length - 1}
         value={Math.max(0, position)}
-        onInput={(event) => onInput((scale[event.currentTarget.valueAsNumber] ?? 1) * millisecond)}
-        onPointerUp={onRelease}
-        onBlur={onRelease}
+        onInput={(event) => onInput(durationOf(event.currentTarget))}
+        onPointerUp={(event) => onPointerUp?.(durationOf(event.currentTarget))}
+        onBlur={onBlur}
       />
     </label>
   );
@@ -126,16 +129,23 @@ function Dial(props: { name: string; hint?: string; values: number[]; onSet: (va
       onSet(value);
     };
   };
-  const highest = Math.max(...values);
-  const text = turned ? formatDuration(turned) : formatRange(Math.min(...values), highest);
+  const [lowest, highest] = [Math.min(...values), Math.max(...values)];
+  // If the values differ, the knob rests at only one of them, and a click on it gives that value to all.
+  const onPointerUp = (value: number) => {
+    if (lowest < highest) turn(value);
+    release();
+  };
+  const median = values.toSorted((a, b) => a - b)[Math.floor((values.length - 1) / 2)] ?? 0;
+  const text = turned ? formatDuration(turned) : formatRange(lowest, highest);
   return (
     <Slider
       name={name}
       hint={hint}
-      value={turned || highest}
+      value={turned || median}
       text={text}
       onInput={turn}
-      onRelease={release}
+      onPointerUp={onPointerUp}
+      onBlur={release}
     />
   );
 }
