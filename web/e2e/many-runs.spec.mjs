@@ -98,7 +98,7 @@ test("a fault that never happens is listed, and leaves the runs without a verdic
   await p.show("Scenario");
   await editor(page).fill("castaway 1\nat 0s crash leader\nrun 1s\n");
   await button(page, "Run this text").click();
-  await page.getByRole("button", { name: /1 action skipped/ }).click();
+  await page.getByRole("button", { name: /1\saction skipped/ }).click();
   await expect(page.getByText("At 0s crash leader: this was skipped because")).toBeVisible();
   await screenshot(page, "verdict-skipped");
 });

@@ -95,11 +95,15 @@ function VerdictButton({ player }: { player: Player }) {
     >
       {!isEmpty && <Icon name={icon} />} {text}
       {excusedBy && ", excused"}
-      {!property && verdict.numSkipped > 0 && `, ${countOf(verdict.numSkipped, "action")} skipped`}{" "}
+      {!property && verdict.numSkipped > 0 && `, ${describeSkipped(verdict)}`}{" "}
       {operations > 0 && !isEmpty && <span class="soft desk">{count}</span>}
     </MenuButton>
   );
 }
+
+/** Returns "2 actions skipped", which a narrow screen must not break after the number. */
+const describeSkipped = ({ numSkipped }: Verdict) =>
+  `${countOf(numSkipped, "action").replace(" ", "\u00a0")} skipped`;
 
 function verdictMenu(player: Player, verdict: Verdict): MenuPage {
   const { checks, cause, harm, crossCheck, excusedBy, leftOut, skipped = [] } = verdict;
@@ -119,12 +123,16 @@ function verdictMenu(player: Player, verdict: Verdict): MenuPage {
       ...(harm?.text ?? []),
       verdict.result === "undecided" && verdict.reason && `There is no verdict: ${verdict.reason}.`,
       excusedBy && `No cluster survives this: ${excusedBy}.`,
-      ...new Set(skipped),
       leftOut,
       crossCheck?.text,
     ].map((text) => text && <p key={text}>{text}</p>),
     items: [
       ...main.map(itemOf),
+      skipped.length > 0 && {
+        label: describeSkipped(verdict),
+        hint: [...new Set(skipped)].join(" "),
+        icon: signs.undecided[1],
+      },
       cause !== undefined && {
         label: "Go to the first violation",
         icon: "undo",

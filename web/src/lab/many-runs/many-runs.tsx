@@ -106,7 +106,8 @@ function Warnings({ experiment, data }: { experiment: Experiment; data: PlotData
       {gaps.length > 0 && (
         <details class="soft runs-gaps">
           <summary>Some runs left something untested</summary>
-          <ul>
+          {/* biome-ignore lint/a11y/noNoninteractiveTabindex: the keyboard must be able to scroll it */}
+          <ul tabIndex={0}>
             {gaps.map((gap) => (
               <li key={gap}>In {gap}.</li>
             ))}

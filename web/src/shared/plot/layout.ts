@@ -47,7 +47,7 @@ function layOutFrame({ rows, measure, seeds, axisRows = rows }: PlotData, { widt
   const failedX = width - (isCompact ? 0 : 200) - (hasFailed ? bandWidth : 0);
   const unfinishedX = failedX - (hasUnfinished ? bandWidth : 0);
   const left = isCompact ? 10 : nameWidth;
-  const right = unfinishedX - 24;
+  const right = unfinishedX - 28; // half the width of the last tick's label
 
   const positions = values.filter(isExact).map((v) => v.position);
   const axis = { left, right, ...layOutAxis(positions, measure, left, right) };
