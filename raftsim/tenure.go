@@ -14,8 +14,8 @@ type Tenure struct {
 	Term   raft.Term
 }
 
-// AppendTenure updates the tenures of a run after a step, and returns them. It begins a new one if the working leader or
-// its term has changed. Only the state at the end of an instant counts.
+// AppendTenure updates the tenures of a run after a step, and returns them. It begins a new one if the working leader
+// or its term has changed. Only the state at the end of an instant counts.
 func (in Inspector) AppendTenure(tenures []Tenure) []Tenure {
 	w := in.world
 	present := Tenure{From: w.now}
