@@ -35,3 +35,12 @@ for (const [width, height] of [
     }
   });
 }
+
+test("emoji, Persian, and backslashes aren't escaped", async ({ page, p }) => {
+  await p.open();
+  for (const value of ["👩‍💻", "می‌خواهم", "C:\\temp"]) {
+    await p.type(`etcdctl put dev '${value}'`);
+    await expect(p.headline()).toContainText(value);
+    await expect(page.locator(".lab")).not.toContainText(/\\u200|\\\\/);
+  }
+});
