@@ -26,48 +26,66 @@ func storeAfter(t *testing.T, requests ...kv.Request) (store *mvcc.Store, events
 	return store, events
 }
 
-func TestRow(t *testing.T) {
-	mod := func(n int64) kv.Compare { return kv.Compare{Key: "n", Target: kv.TargetMod, Number: n} }
+func mod(n int64) kv.Compare { return kv.Compare{Key: "n", Target: kv.TargetMod, Number: n} }
+
+func TestRequestsAndResponses(t *testing.T) {
 	txn := func(otherwise kv.Request, compares ...kv.Compare) kv.Request {
 		return kv.TxnRequest{Compare: compares, Success: []kv.Request{put("n", "42")}, Failure: []kv.Request{otherwise}}
 	}
 
-	staleMod := &Comparison{Subject: "mod(n)", Operator: "=", Expected: Revision(2), Actual: Revision(3)}
 	for _, test := range []struct {
 		request kv.Request
 		want    Row
 	}{
-		{get("n"), Row{Kind: ReadRow, Request: "get n", Response: "n = 41, mod revision 3", Tone: Muted}},
+		{get("n"), Row{Request: "get n", Response: "n = 41, mod revision 3", Tone: Muted}},
 		{kv.RangeRequest{Span: kv.Span{Key: "n"}, Revision: 2}, Row{
-			Kind: ReadRow, Request: "get n --rev=2", Response: "n = 40, mod revision 2", Tone: Muted, ReadAt: 2,
+			Request: "get n --rev=2", Response: "n = 40, mod revision 2", Tone: Muted,
 		}},
-		{del("other"), Row{Kind: WriteRow, Request: "del other", Response: "deleted 0"}},
-		{txn(get("n"), mod(3)), Row{
-			Kind: WriteRow, Request: "if mod(n) = 3 then put n 42", Status: "SUCCESS", Tone: Good,
-			Revision: 4, Changes: []string{"n = 42"}, Note: "compare: 3 = 3",
-		}},
+		{del("other"), Row{Request: "del other", Response: "deleted 0"}},
+		{txn(get("n"), mod(3)), Row{Request: "if mod(n) = 3 then put n 42", Status: "SUCCESS", Tone: Good}},
 		{txn(get("n"), mod(3), mod(2)), Row{
-			Kind: WriteRow, Request: "if mod(n) = 3 and mod(n) = 2 then put n 42", Status: "FAILURE", Tone: Stale,
-			Response: "n = 41, mod revision 3", Mismatch: staleMod,
+			Request: "if mod(n) = 3 and mod(n) = 2 then put n 42", Status: "FAILURE", Tone: Stale,
+			Response: "n = 41, mod revision 3",
 		}},
-		{txn(del("n"), mod(2)), Row{
-			Kind: WriteRow, Request: "if mod(n) = 2 then put n 42 else del n", Status: "FAILURE", Tone: Stale,
-			Revision: 4, Changes: []string{"n deleted"}, Mismatch: staleMod,
-		}},
+		{txn(del("n"), mod(2)), Row{Request: "if mod(n) = 2 then put n 42 else del n", Status: "FAILURE", Tone: Stale}},
 		{txn(get("x"), kv.Compare{Key: "x", Target: kv.TargetValue, Operator: kv.NotEqual, Value: "a"}), Row{
-			Kind: WriteRow, Request: "if value(x) ≠ a then put n 42", Status: "FAILURE", Tone: Stale,
-			Response: "no such key", Mismatch: &Comparison{
-				Subject: "value(x)", Operator: "≠", Expected: Value{Text: "a"}, Actual: Value{Text: "no key"},
-			},
+			Request: "if value(x) ≠ a then put n 42", Status: "FAILURE", Tone: Stale, Response: "no such key",
 		}},
 	} {
-		before, _ := storeAfter(t, put("n", "40"), put("n", "41"))
-		after := before.Clone()
-		response, err := after.Apply(test.request)
-		got := Step{Request: test.request, Response: response, Err: err, Before: before, After: after}.Row()
+		store, _ := storeAfter(t, put("n", "40"), put("n", "41"))
+		response, err := store.Apply(test.request)
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		got := Row{Request: FormatRequest(test.request, nil)}
+		got.Status, got.Response, got.Tone = FormatResponse(response)
 		if !reflect.DeepEqual(got, test.want) {
 			t.Errorf("%v:\n got %+v\nwant %+v", test.request, got, test.want)
 		}
+	}
+}
+
+func TestCompare(t *testing.T) {
+	store, _ := storeAfter(t, put("n", "40"), put("n", "41"))
+	for compare, want := range map[kv.Compare]Comparison{
+		mod(3): {Subject: "mod(n)", Operator: "=", Expected: Revision(3), Actual: Revision(3), Holds: true},
+		mod(2): {Subject: "mod(n)", Operator: "=", Expected: Revision(2), Actual: Revision(3)},
+		{Key: "x", Target: kv.TargetValue, Operator: kv.NotEqual, Value: "a"}: {
+			Subject: "value(x)", Operator: "≠", Expected: Value{Text: "a"}, Actual: Value{Text: "no key"},
+		},
+	} {
+		if got := Compare(store, compare, nil); got != want {
+			t.Errorf("%v:\n got %+v\nwant %+v", compare, got, want)
+		}
+	}
+}
+
+func TestRevisionRow(t *testing.T) {
+	_, events := storeAfter(t, put("a", "1"), kv.TxnRequest{Success: []kv.Request{put("n", "42"), del("a")}})
+	want := Row{Kind: WriteRow, Revision: 3, Changes: []string{"n = 42", "a deleted"}}
+	if got := RevisionRow(events[1:], nil); !reflect.DeepEqual(got, want) {
+		t.Errorf("got %+v, want %+v", got, want)
 	}
 }
 

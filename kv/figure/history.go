@@ -5,10 +5,8 @@ import (
 	_ "embed" // for HistoryStyle
 	"fmt"
 	"strconv"
-	"strings"
 
 	"github.com/castaway-kv/castaway/kv"
-	"github.com/castaway-kv/castaway/kv/move"
 	"github.com/castaway-kv/castaway/kv/mvcc"
 )
 
@@ -81,105 +79,6 @@ type Comparison struct {
 	// Actual is "no key" for the value of a missing key, and "several" if the compare holds for several keys.
 	Actual Value `json:"actual"`
 	Holds  bool  `json:"holds,omitempty"`
-}
-
-// Step is a request, and what has happened to it.
-type Step struct {
-	Client  string
-	Move    move.Kind
-	Request kv.Request
-	// Response is nil if Err is set, or the store has not executed the request.
-	Response kv.Response
-	Err      error
-	// Before and After are the store before and after the request. They are not modified.
-	Before, After *mvcc.Store
-	Owners        LeaseOwners
-}
-
-// Row returns the step as a row of a history.
-func (s Step) Row() Row {
-	row := Row{Kind: PendingRow, Client: s.Client}
-	if s.Response == nil && s.Err == nil {
-		row.Request = FormatRequest(s.Request, s.Owners)
-	} else {
-		row = s.executedRow()
-	}
-
-	timeout := func(reason string) {
-		row.Status = "timeout"
-		row.Response = reason
-		row.Tone = Unknown
-	}
-	switch s.Move {
-	case move.LoseResponse:
-		timeout("the response is lost")
-	case move.LoseRequest:
-		timeout("the request is lost")
-	case move.Delay:
-		timeout("the request is delayed")
-	case move.Arrive:
-		row.Title = "arrives late:"
-		row.Response = s.Client + " doesn’t know"
-	case move.Expire:
-		row.Kind = EventRow
-		row.Request = ""
-		row.Title = s.Client + "’s lease expires"
-		row.Response = s.Client + " doesn’t know"
-		row.Note = "with the lease"
-		if row.Revision == 0 {
-			row.Note = "it had no keys"
-		}
-	default:
-	}
-	return row
-}
-
-// executedRow returns the row of a request that the store has executed.
-func (s Step) executedRow() Row {
-	row := Row{Kind: WriteRow}
-	if s.After.Revision() > s.Before.Revision() {
-		row = RevisionRow(s.After.LatestEvents(), s.Owners)
-	}
-	row.Client = s.Client
-	row.Request = FormatRequest(s.Request, s.Owners)
-
-	if s.Err != nil {
-		row.Status = "error"
-		row.Response = strings.TrimPrefix(s.Err.Error(), "etcdserver: ")
-		row.Tone = Unknown
-	} else {
-		row.Status, row.Response, row.Tone = FormatResponse(s.Response)
-	}
-
-	switch r := s.Request.(type) {
-	case kv.RangeRequest:
-		row.Kind = ReadRow
-		if s.Err == nil && r.Revision > 0 && r.Revision < s.Before.Revision() {
-			row.ReadAt = int64(r.Revision)
-		}
-	case kv.TxnRequest:
-		if s.Err == nil {
-			row.addCompares(s.Before, r.Compare, s.Owners)
-		}
-	}
-	return row
-}
-
-// addCompares records the first compare that is false or, if all hold, the numbers that were compared.
-func (row *Row) addCompares(before *mvcc.Store, compares []kv.Compare, owners LeaseOwners) {
-	var held []string
-	for _, compare := range compares {
-		c := Compare(before, compare, owners)
-		if !c.Holds {
-			row.Mismatch = &c
-			return
-		}
-		held = append(held, c.Actual.Text+" "+c.Operator+" "+c.Expected.Text)
-	}
-	// In a row without a revision, a note would replace the words "no new revision".
-	if len(held) > 0 && row.Revision != 0 {
-		row.Note = "compare: " + strings.Join(held, ", ")
-	}
 }
 
 // RevisionRow returns a row without a client for the events of one revision.

@@ -1,7 +1,7 @@
 // Package move is not a supported API, and may change in any release.
 //
-// It names what can happen between a linearizable store and its clients. The exercises and etcdtest.Explore both search
-// the sequences of such moves, and package figure draws them.
+// It names what can happen between a linearizable store and its clients. The exercises search the sequences of such
+// moves.
 package move
 
 // Kind says what happens to a client.
