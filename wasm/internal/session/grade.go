@@ -30,20 +30,14 @@ func listGoals(sc *scenario.Scenario, w *raftsim.World) (goals []protocol.Goal) 
 	return goals
 }
 
-// grade stores the link to the current run in s.result, and the grade that it would get for the task in taskText.
+// grade stores the link to the current run in s.result, and the grade that it would get for the task in taskText. If
+// taskText is empty, the run is its own task.
 func (s *Session) grade(run *scenario.Scenario, taskText string) (err error) {
 	task := run
-	// A scenario begins with "castaway". Any other text is a link, and without one, the run is its own task.
-	if strings.HasPrefix(taskText, "castaway") {
-		task, err = scenario.Parse(taskText)
-	} else if taskText != "" {
-		var l *link.Link
-		if l, err = link.Parse(taskText); err == nil {
-			task = l.Scenario
+	if taskText != "" {
+		if task, err = parseTask(taskText); err != nil {
+			return err
 		}
-	}
-	if err != nil {
-		return err
 	}
 
 	if err := s.share(run); err != nil {
@@ -52,6 +46,19 @@ func (s *Session) grade(run *scenario.Scenario, taskText string) (err error) {
 	r := homework.Check(task, run, nil)
 	s.result.Grade = &protocol.Grade{Earned: r.Earned, Reason: display.Truncate(r.Reason, maxProblemLength)}
 	return nil
+}
+
+// parseTask reads a scenario or a link to one. Scenarios come first because their comments can contain links.
+func parseTask(text string) (*scenario.Scenario, error) {
+	if task, err := scenario.Parse(text); err == nil {
+		return task, nil
+	}
+
+	l, err := link.Parse(text)
+	if err != nil {
+		return nil, err
+	}
+	return l.Scenario, nil
 }
 
 // submission returns the scenario of the visit. If the user has played beyond its end and reached a goal

@@ -22,6 +22,7 @@ func TestGradeInSession(t *testing.T) {
 	taskLink := (&link.Link{Scenario: task}).String()
 	for _, test := range []struct{ opened, task, want string }{
 		{text, text, ""},
+		{text, " " + text + "# copied from #s=2.x\n", ""},
 		{text, taskLink, ""},
 		{text, "", ""},
 		{text + "seed 2\n", taskLink, `this run has "seed 2"`},
