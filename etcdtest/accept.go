@@ -155,7 +155,7 @@ func (use acceptanceUse) format(known acceptance) string {
 	text := fmt.Sprintf("etcdtest: accepted %q in %s and %s: %s\n", known.pattern,
 		english.Count(use.numAimed, "aimed run"), english.Count(use.numRandom, "random run"), known.reason)
 	if use.numAimed == 0 {
-		text += "If you've fixed that bug, remove the option, because another one is causing the same message.\n"
+		text += "If you've fixed that bug, then a different bug is causing this message, so remove the option.\n"
 	}
 	return text
 }
