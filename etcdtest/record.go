@@ -4,7 +4,6 @@ import (
 	"errors"
 	"maps"
 	"slices"
-	"strings"
 	"sync"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
@@ -216,10 +215,11 @@ func (x *client) watchSource(span kv.Span) (source string, isResumed bool) {
 	lines := stall.WatchCallers()
 	isResumed = resumed != "" && len(lines) == 0
 	if resumed != "" {
-		lines = slices.DeleteFunc(lines, func(line string) bool { return strings.Contains(resumed, line) })
+		known := stall.SplitCallers(resumed)
+		lines = slices.DeleteFunc(lines, func(line string) bool { return slices.Contains(known, line) })
 		lines = append(lines, resumed)
 	}
-	return strings.Join(lines, " or "), isResumed
+	return stall.JoinCallers(lines), isResumed
 }
 
 // recordedWatchResponse converts the fields of r that a step shows.

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/castaway-kv/castaway/etcdtest/faults"
+	"github.com/castaway-kv/castaway/etcdtest/internal/stall"
 	"github.com/castaway-kv/castaway/internal/goruntime"
 	"github.com/castaway-kv/castaway/kv"
 )
@@ -20,7 +21,7 @@ type Site struct {
 
 // String returns a text such as "put seat/* (book.go:20 ← 32)". It omits the outer calls of a deep stack.
 func (s Site) String() string {
-	const separator, maxLines = " ← ", 5
+	const separator, maxLines = stall.FrameSeparator, 5
 	lines := strings.Split(s.Lines, separator)
 	if len(lines) > maxLines {
 		lines = append(lines[:maxLines], "…")

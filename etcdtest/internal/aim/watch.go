@@ -19,7 +19,7 @@ type openWatcher struct {
 	hasEvent bool
 }
 
-// Watch must be called before a client creates a watcher. lines is a result of stall.WatchCallers, and member will
+// Watch must be called before a client creates a watcher. lines is a result of stall.JoinCallers, and member will
 // serve the watcher.
 func (in *Injector) Watch(name string, lines string, span kv.Span, member raft.ID, requiresLeader bool) {
 	c := in.newCall(name, "watch", watcher, span.Key, stall.FramesOf(lines))

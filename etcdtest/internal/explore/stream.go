@@ -3,7 +3,6 @@ package explore
 import (
 	"cmp"
 	"context"
-	"strings"
 	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
@@ -92,7 +91,7 @@ func (s *stream) SendMsg(request any) error {
 		m := s.newMessage(create, outcome.NeedsHistory.If(create.Start > 0)|outcome.Local.If(create.Start == 0))
 		if r.recorder != nil {
 			m.origin = stall.CallOrigin("")
-			m.origin.Site = stall.SiteOf(strings.Join(stall.WatchCallers(), " or "))
+			m.origin.Site = stall.SiteOf(stall.JoinCallers(stall.WatchCallers()))
 		}
 		content, err := api.Marshal(w)
 		s.client.post(m, content)

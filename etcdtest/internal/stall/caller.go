@@ -26,9 +26,18 @@ func CallerFrames() []goruntime.Frame {
 	return s.site().frames
 }
 
-// FramesOf returns the frames of results of Caller or WatchCallers, which are joined by " or ".
+// callerSeparator separates the possible callers of a request.
+const callerSeparator = " or "
+
+// JoinCallers combines results of Caller or WatchCallers into one text.
+func JoinCallers(callers []string) string { return strings.Join(callers, callerSeparator) }
+
+// SplitCallers is the inverse of JoinCallers.
+func SplitCallers(lines string) []string { return strings.Split(lines, callerSeparator) }
+
+// FramesOf returns the frames of a result of Caller or JoinCallers.
 func FramesOf(lines string) (frames []goruntime.Frame) {
-	for one := range strings.SplitSeq(lines, " or ") {
+	for _, one := range SplitCallers(lines) {
 		if found, ok := framesByLines.Load(one); ok {
 			frames = append(frames, found.([]goruntime.Frame)...)
 		}
@@ -128,6 +137,9 @@ func formatLines(all []goruntime.Frame) string {
 	return FormatFrames(frames[:min(len(frames), maxLines)])
 }
 
+// FrameSeparator separates the frames in a result of FormatFrames.
+const FrameSeparator = " ← "
+
 // FormatFrames returns a text such as "registry.go:88 ← 61 ← app_test.go:30".
 func FormatFrames(frames []goruntime.Frame) string {
 	var lines []string
@@ -138,5 +150,5 @@ func FormatFrames(frames []goruntime.Frame) string {
 			lines = append(lines, fmt.Sprint(path.Base(f.File), ":", f.Line))
 		}
 	}
-	return strings.Join(lines, " ← ")
+	return strings.Join(lines, FrameSeparator)
 }

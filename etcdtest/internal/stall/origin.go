@@ -17,7 +17,7 @@ func CallOrigin(client string) steps.Origin {
 	return steps.Origin{Client: client, Site: s.site().recorded, Goroutine: goruntime.CurrentID()}
 }
 
-// SiteOf returns the call site for results of WatchCallers, joined by " or ". It has no Lines if there are several.
+// SiteOf returns the call site for a result of JoinCallers. It has no Lines if there are several callers.
 func SiteOf(lines string) steps.Site {
 	found, _ := framesByLines.Load(lines)
 	frames, _ := found.([]goruntime.Frame)
