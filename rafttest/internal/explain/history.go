@@ -176,7 +176,7 @@ func (h selection) addEnd(run *trace.Run) {
 // touchesLog reports whether e changes a log, or is about a snapshot.
 func touchesLog(e *trace.Event) bool {
 	return e.Kind == trace.SnapshotTaken || slices.ContainsFunc(e.Changes, func(c trace.Change) bool {
-		return strings.HasPrefix(c.Name, "terms(") || strings.Contains(strings.ToLower(c.Name), "snap")
+		return message.IsLog(c.Name) || strings.Contains(strings.ToLower(c.Name), "snap")
 	})
 }
 

@@ -67,6 +67,12 @@ type Variable struct {
 	log         reflect.Value
 }
 
+// logPrefix begins the name of a Variable that is a log.
+const logPrefix = "terms("
+
+// IsLog reports whether the Variable with this name is a log.
+func IsLog(name string) bool { return strings.HasPrefix(name, logPrefix) }
+
 // Commands returns the commands of a log, and nothing for other variables. The log must not have changed since v was
 // read.
 func (v Variable) Commands() (list []string) {
@@ -107,7 +113,7 @@ func (r *variableReader) read(name string, v reflect.Value, depth int) {
 			r.read(strings.Trim(name+"."+f.Name, "."), v.Field(f.Index[0]), depth+1)
 		}
 	case kind == reflect.Slice && isEntry(v.Type().Elem()):
-		r.list = append(r.list, Variable{"terms(" + name + ")", formatTerms(v), v})
+		r.list = append(r.list, Variable{logPrefix + name + ")", formatTerms(v), v})
 		if v.Len() > 0 {
 			r.read(name+"[0].Index", Field(v.Index(0), "Index"), depth)
 		}
