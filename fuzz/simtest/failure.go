@@ -27,7 +27,8 @@ type shrunkFailure struct {
 // explainFailure shrinks a failing case, and replays the result to record its trace and HTML report.
 func explainFailure(c *fuzz.Case, o fuzz.Outcome) *shrunkFailure {
 	s := shrinkCase(c, o)
-	f := &shrunkFailure{outcome: s.Outcome, steps: strings.TrimPrefix(s.Best.Annotated(), "castaway 1\n")}
+	_, steps, _ := strings.Cut(s.Best.Annotated(), "\n") // the first line is only the language's version
+	f := &shrunkFailure{outcome: s.Outcome, steps: steps}
 
 	w, err := raftsim.New(s.Best.Config)
 	if err != nil {
