@@ -72,7 +72,8 @@ func (l *Lesson) opening(changes []string) (string, error) {
 	if marks := s.Marks(); len(marks) > 0 {
 		draft.Length = marks[0].At
 	}
-	return draft.Without(func(l scenario.Statement) bool { return l.At >= draft.Length }).String(), nil
+	isTooLate := func(st scenario.Statement) bool { return st.IsTimed() && st.At >= draft.Length }
+	return draft.Without(isTooLate).String(), nil
 }
 
 // Variant returns the scenario of a Raft lesson with some changes, and without its expectations. See
