@@ -33,7 +33,7 @@ type step struct {
 	isPreparation bool
 }
 
-// part is a line of a step. [Run.titleOf] gives its title.
+// part is a line of a step. [Run.clauseOf] describes it for the step's title.
 type part struct{ scenario.Statement }
 
 func (p *part) kind() protocol.MoveKind { return kindOf(p.Statement) }
