@@ -138,10 +138,11 @@ func isClutter(name string) bool {
 }
 
 func (c *class) addFiles(paths []string) error {
-	for i, id := range fileIDs(paths) {
-		path := paths[i]
+	ids := fileIDs(paths)
+	doubts := sectionDoubts(paths, ids)
+	for i, path := range paths {
 		read := func() ([]document, error) { return readSubmission(path) }
-		c.add(id, part{place: filepath.Base(path), doubt: sectionDoubt(path, id), read: read})
+		c.add(ids[i], part{place: filepath.Base(path), doubt: doubts[i], read: read})
 	}
 	return c.checkSections()
 }

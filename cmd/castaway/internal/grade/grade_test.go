@@ -224,14 +224,15 @@ func TestSectionsAreRefused(t *testing.T) {
 		large += fmt.Sprintf(",x/%d.txt", 1000+i)
 	}
 	for names, want := range map[string]string{
-		"x/anna/run.txt,x/ben/run.txt,y/cleo/run.txt,y/dora/run.txt":  "x might hold several students (anna, ben)",
-		"x/anna.txt,x/ben.txt,y/cleo.txt":                             "x might hold several students (anna, ben)",
-		"sectionA/anna/run.txt,sectionB/ben/run.txt":                  "sectionA might hold several students (anna)",
-		"fall/x/anna.txt,fall/x/ben.txt":                              "(x/anna, x/ben)",
-		"hw1/anna.txt,hw1/ben.txt,hw2/anna.txt,hw2/ben.txt":           "(anna, ben)",
-		"x/hw2_anna.txt,x/hw2_ben.txt":                                "(hw2_anna, hw2_ben)",
-		"x/submission_101/run.txt,x/submission_102/run.txt":           "(submission_101, submission_102)",
-		"x/A_1_assignsubmission_/a.txt,x/B_2_assignsubmission_/a.txt": "(a_1/a, b_2/a)",
+		"x/anna/run.txt,x/ben/run.txt,y/cleo/run.txt,y/dora/run.txt":        "x might hold several students (anna, ben)",
+		"x/anna.txt,x/ben.txt,y/cleo.txt":                                   "x might hold several students (anna, ben)",
+		"sectionA/anna/run.txt,sectionB/ben/run.txt":                        "sectionA might hold several students (anna)",
+		"fall/x/anna.txt,fall/x/ben.txt":                                    "(x/anna, x/ben)",
+		"hw1/anna.txt,hw1/ben.txt,hw2/anna.txt,hw2/ben.txt":                 "(anna, ben)",
+		"x/hw2_anna.txt,x/hw2_ben.txt":                                      "(hw2_anna, hw2_ben)",
+		"x/submission_101/run.txt,x/submission_102/run.txt":                 "(submission_101, submission_102)",
+		"x/A_1_assignsubmission_/a.txt,x/B_2_assignsubmission_/a.txt":       "(a_1/a, b_2/a)",
+		"hw1/al.txt,hw1/bo.txt,hw2/al.txt,hw2/bo.txt,hw3/al.txt,hw3/bo.txt": "(al, bo)",
 		"x/1.txt,x/2.txt": "(1, 2)",
 		large:             "(1000, 1001, 1002)",
 	} {
@@ -253,6 +254,9 @@ func TestAttemptsAreNoSection(t *testing.T) {
 	} {
 		checkVerdicts(t, mustGrade(t, "2", classDirectory(t, names)), "ben yes")
 	}
+
+	assigned := "anna/hw1a.txt,anna/hw1b.txt,bo/hw1a.txt,bo/hw1b.txt,cy/hw1a.txt,cy/hw1b.txt"
+	checkVerdicts(t, mustGrade(t, "2", classDirectory(t, assigned)), "anna yes", "bo no", "cy no")
 }
 
 func TestSummaryListsMergedFiles(t *testing.T) {

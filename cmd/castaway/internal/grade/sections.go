@@ -15,19 +15,33 @@ import (
 // A folder with answers in several files is either one student's attempts or a whole section, and only the names of
 // those files can tell us which. Since the best answer counts, a section would pass on the work of its best student.
 
-// sectionDoubt says why the folder at path might hold the work of other people than the student with this ID. It's
-// empty if nothing suggests that.
-func sectionDoubt(path, id string) string {
-	if isNamedByPlatform(path) {
-		return ""
+// sectionDoubts says for each path why it might hold the work of several students, or has "" if nothing suggests that.
+func sectionDoubts(paths, ids []string) []string {
+	authors := make([][]string, len(paths))
+	numFolders := map[string]int{}
+	for i, path := range paths {
+		if !isNamedByPlatform(path) {
+			authors[i] = findAuthors(path, ids[i])
+		}
+		for _, name := range authors[i] {
+			numFolders[name]++
+		}
 	}
 
-	authors := findAuthors(path, id)
-	if len(authors) == 0 || (len(authors) == 1 && !sectionName().MatchString(id)) {
-		return ""
+	// Two sections might have namesakes, but a name that more folders share comes from the assignment.
+	isAssigned := func(name string) bool { return numFolders[name] > 2 }
+	doubts := make([]string, len(paths))
+	for i, path := range paths {
+		names, isSection := authors[i], sectionName().MatchString(ids[i])
+		if !isSection && !describesAttempt(idKey(ids[i]), "") { // folders like hw1 and hw2 share their students' names
+			names = slices.DeleteFunc(names, isAssigned)
+		}
+		if len(names) > 1 || (len(names) == 1 && isSection) {
+			doubts[i] = fmt.Sprintf("%s might hold several students (%s): if it's a section, grade it by itself, "+
+				`or else give its files names such as "try1" and "try2"`, path, formatList(names))
+		}
 	}
-	return fmt.Sprintf("%s might hold several students (%s): if it's a section, grade it by itself, "+
-		`or else give its files names such as "try1" and "try2"`, path, formatList(authors))
+	return doubts
 }
 
 // checkSections returns an error if so many students might be sections that the command is probably at fault. Any fewer
@@ -46,7 +60,7 @@ func (c *class) checkSections() error {
 }
 
 var sectionName = lazyRegexp(
-	`(?i)^(section|class|cohort|period|recitation|tutorial)[^\pL\pN]*(\pL|\pL?[0-9]+\pL?)$`)
+	`(?i)^(section|class|cohort|period|recitation|tutorial|lab|week)[^\pL\pN]*(\pL|\pL?[0-9]+\pL?)$`)
 
 // findAuthors returns the first few names that could be those of different students with an answer below dir.
 func findAuthors(dir, id string) (authors []string) {
