@@ -418,7 +418,8 @@ func (r *Recorder) needsCommitSentence(m *raft.State, e *raft.Entry) bool {
 	_, op := decode(e)
 	if m.Role == raft.Leader {
 		isInherited := e.Term < m.Term && op >= 0 && r.Follows(r.world.Record().Op(op).Name)
-		return (isInherited || !r.SummarizesReplication) && r.isCommitNews(m.ID, e.Index)
+		wasKnown := e.Index <= r.CommitAtCrash(m.ID)
+		return ((isInherited && !wasKnown) || !r.SummarizesReplication) && r.isCommitNews(m.ID, e.Index)
 	}
 
 	theirs, _ := r.world.Inspector().Entry(m.Leader, e.Index)

@@ -11,6 +11,7 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/display"
 	"github.com/castaway-kv/castaway/raftsim/record"
 	"github.com/castaway-kv/castaway/raftsim/trace"
@@ -216,6 +217,8 @@ func (r *Recorder) describeUnknown(x *waitingRequest, op *record.Op) {
 	text := client + " loses the connection to " + raft.Name(op.Member)
 	if op.Cause == trace.CauseTimeout {
 		text = client + " gives up waiting for " + raft.Name(op.Member)
+	} else if r.isDisconnecting() {
+		text = client + " stops waiting for " + raft.Name(op.Member)
 	}
 	r.outcome = client + " has got no response."
 	if !replica.IsRead(op.Request) {
@@ -225,6 +228,14 @@ func (r *Recorder) describeUnknown(x *waitingRequest, op *record.Op) {
 	r.Say(text + ".")
 }
 
+// isDisconnecting reports whether this step ends a client's connection on purpose, as stopping a command does.
+func (r *Recorder) isDisconnecting() bool {
+	return slices.ContainsFunc(r.world.Events(), func(e trace.Event) bool {
+		_, isDisconnect := e.Action.(action.Disconnect)
+		return isDisconnect
+	})
+}
+
 // formatRefusal returns a sentence that explains the error with which op has ended.
 func (r *Recorder) formatRefusal(op *record.Op) string {
 	client := DisplayName(op.Name)
@@ -232,7 +243,7 @@ func (r *Recorder) formatRefusal(op *record.Op) string {
 	redirect, isNotLeader := errors.AsType[*replica.NotLeaderError](op.Err)
 	switch lacksLeader := isNotLeader || errors.Is(op.Err, kv.ErrNoLeader); {
 	case errors.Is(op.Err, raftsim.ErrConnectionRefused):
-		return fmt.Sprintf("%s is down, so %s can’t connect.", member, client)
+		return fmt.Sprintf("%s was down, so %s couldn’t connect.", member, client) // it may have restarted since
 	case isNotLeader && redirect.Leader != 0 && r.world.Replica(redirect.Leader) == nil:
 		return fmt.Sprintf("%s does not lead, and points %s to %s, which is down.",
 			member, client, raft.Name(redirect.Leader))

@@ -108,8 +108,8 @@ func (r *Recorder) nameWrite(request kv.Request) string {
 	case kv.DeleteRangeRequest:
 		return "the deletion"
 	case kv.TxnRequest:
-		if isLockStep(request) {
-			return "the lock’s key"
+		if joined, joins := display.WaiterOf(request); joins {
+			return "the key under " + Quote(joined.Queue+"/")
 		}
 		return "the transaction"
 	case kv.LeaseGrantRequest:
@@ -145,6 +145,10 @@ func (r *Recorder) describeResponse(e *trace.Event, x *waitingRequest, op *recor
 	client := DisplayName(op.Name)
 	member := raft.Name(op.Member)
 	r.lastSentence = e.Time
+	if r.TracksRequests && r.world.Replica(op.Member) == nil {
+		r.add("The response of %s was already on its way.", member)
+	}
+
 	switch response := op.Response.(type) {
 	case kv.RangeResponse:
 		r.describeValues(op, response)
@@ -169,6 +173,9 @@ func (r *Recorder) describeResponse(e *trace.Event, x *waitingRequest, op *recor
 		}
 	}
 
+	if op.Request == kv.Request(healthCheck) { // one sentence covers all members, so it needs no count
+		return
+	}
 	r.successes++
 	if r.successes > maxSuccesses {
 		r.sentences = slices.DeleteFunc(r.sentences, func(s sentence) bool { return s.tag.kind == routine })
@@ -300,6 +307,7 @@ func (r *Recorder) describeRenewal(e *trace.Event) {
 		r.waiters = slices.DeleteFunc(r.waiters, func(x waiter) bool { return x.Lease == id })
 	case e.Kind == trace.OpCompleted && !isForLock && r.said.isNews("renewed", id, r.turnStart):
 		r.add("%s renews the lease, which has %d s again.", client, response.TTL)
+	case r.isDisconnecting(): // the client has abandoned the renewal
 	case (e.Kind == trace.OpRefused || e.Kind == trace.OpUnknown) && r.said.isNews("not renewed", id):
 		r.add("%s fails to renew the lease at %s.", client, raft.Name(e.Member))
 	}
@@ -516,6 +524,9 @@ func (r *Recorder) describePlace(x *waiter, now string) {
 		x.state = holding
 		r.add("%s’s key is %sthe oldest under %s, so %[1]s %[4]s.", x.client, now, Quote(x.Queue+"/"), x.prize())
 		r.outcome = fmt.Sprintf("%s %s.", x.client, x.prize())
+	case first != nil && first.client == x.client:
+		r.add("%s already has a key from revision %d, so the new one waits behind it.", x.client, first.Created)
+		r.outcome = x.client + "’s new key waits behind an older one."
 	case first != nil:
 		text := "%s’s key is older, from revision %d rather than %d, so %s waits until it is gone."
 		r.add(text, first.client, first.Created, x.Created, x.client)

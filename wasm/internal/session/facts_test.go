@@ -65,7 +65,7 @@ var claims = []claim{
 	newClaim(`^(\w+)’s lease expires, and the key (\S+) goes`, "the lease of $1 expires;$2 is deleted"),
 	newClaim(`^(\w+)’s key is (?:now )?the oldest under (\w+)/`, "$1 is first in $2"),
 	newClaim(`^(\w+)’s watch gets .*(pizza|sushi|tacos), at revision N`, "$1 sees $2 at $3"),
-	newClaim(`^(\w+) (?:gives up waiting for|loses the connection to) §`, "$1 hears nothing from $2"),
+	newClaim(`^(\w+) (?:gives up waiting for|stops waiting for|loses the connection to) §`, "$1 hears nothing from $2"),
 }
 
 // claimCounts counts the sentences by their claim's pattern, and under the two following keys.

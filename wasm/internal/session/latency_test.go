@@ -90,6 +90,14 @@ func TestDelayOfAPauseOnASlowLink(t *testing.T) {
 	})
 }
 
+// The wait for a leader ends with the win, not with the timeout that starts the election.
+func TestDelayIncludesTheElection(t *testing.T) {
+	withLab(t, func(l *lab) {
+		l.openAt(1500, "at 1s crash S1", "at 1.01s client Ann@S2 put a 1", "at 1.05s timeout S3")
+		l.checkSays("waited 52 ms for a leader with a quorum") // from 1.01 s until S3 wins at 1.062 s
+	})
+}
+
 // formatStrip lists the tenures and the requests of the strip, with their times in milliseconds.
 func formatStrip(strip *protocol.Strip) (items []string) {
 	format := func(s protocol.Span) string {

@@ -381,3 +381,77 @@ func TestReturningFollower(t *testing.T) {
 		}
 	})
 }
+
+// A response takes a while to reach its client, and its member can crash or restart in the meantime.
+func TestResponsesOutliveTheStateOfTheirMember(t *testing.T) {
+	const read = "at 1s client Ann@S1 get lunch --consistency=s"
+	withLab(t, func(l *lab) {
+		l.openAt(1020, read, "at 1.007s crash S1")
+		l.checkSays("The response of S1 was already on its way.", "S1 tells Ann")
+		l.openAt(1020, read, "at 1.007s crash S2")
+		l.checkOmits("on its way")
+
+		l.openAt(1020, "at 0.99s crash S1", read, "at 1.007s restart S1")
+		l.checkSays("S1 starts as a follower", "S1 was down, so Ann couldn’t connect.")
+	})
+}
+
+func TestRestartDoesNotCommitAgain(t *testing.T) {
+	withLab(t, func(l *lab) {
+		l.do(protocol.CmdExample, "1")
+		l.make("Ann type put lunch pizza", "crash S1", "restart S1", "wait 1s")
+		l.checkSays("wins term 2")
+		l.checkOmits("pizza with it")
+	})
+}
+
+func TestElectionIsNotCalledALock(t *testing.T) {
+	withLab(t, func(l *lab) {
+		l.make("pause S2", "Ann type elect cook me", "resume S2")
+		l.checkSays("S2 hears that the key under cook/ is committed.")
+	})
+}
+
+func TestClientQueuesBehindItself(t *testing.T) {
+	withLab(t, func(l *lab) {
+		l.make("Ann type lock oven", "Ann type lock oven")
+		l.checkSays("Ann holds the lock", "Ann already has a key from revision 2, so the new one waits behind it.")
+		l.checkOmits("Ann waits")
+	})
+}
+
+func TestStoppingACommandIsNoFailure(t *testing.T) {
+	withLab(t, func(l *lab) {
+		l.make("crash S2 S3 S4", "Ann type put a 1", "Ann stop 0")
+		l.checkSays("Ann stops waiting for S1, and can’t know")
+
+		l.do(protocol.CmdExample, "3")
+		l.make("Ann type lock oven --ttl 3", "pause S1", "wait 1s", "Ann stop 1")
+		l.checkOmits("fails to renew")
+		l.do(protocol.CmdExample, "3")
+		l.make("Ann type lock oven --ttl 3", "pause S1", "wait 1s", "crash S1")
+		l.checkSays("Ann fails to renew the lease at S1.")
+
+		l.do(protocol.CmdExample, "5")
+		l.make("crash S2 S3 S4", "Ann type put a 1", "crash S1")
+		l.checkSays("Ann loses the connection to S1")
+	})
+}
+
+func TestHealthChecksDoNotHideOtherRequests(t *testing.T) {
+	withLab(t, func(l *lab) {
+		l.make("Ann type endpoint health --cluster; lease grant 3")
+		l.checkSays("count as healthy", "Ann gets a lease of 3 s.")
+	})
+}
+
+func TestHeadlineOfALeaderThatIsCutOff(t *testing.T) {
+	withLab(t, func(l *lab) {
+		l.must(commandOf("isolate S1"))
+		l.checkSays("= S1 leads, but has no quorum behind it.")
+
+		l.do(protocol.CmdExample, "5")
+		l.must(commandOf("isolate S2"))
+		l.checkOmits("no quorum")
+	})
+}

@@ -123,7 +123,8 @@ func describeLeaders(w *raftsim.World) string {
 }
 
 // describeValues returns the headline for a cluster with one leader. At rest, it says whether all members show the
-// leader's value, and mentions partitions and members that are down. While messages move, it only names the leader.
+// leader's value, and mentions partitions and members that are down. While messages move, it only names the leader,
+// and says if that can't commit.
 func describeValues(w *raftsim.World, f *protocol.Frame) string {
 	leader := raft.Name(w.Leader())
 	pairs := map[string]raftplay.Pair{}
@@ -142,6 +143,8 @@ func describeValues(w *raftsim.World, f *protocol.Frame) string {
 	value := pairs[leader].Text
 	isStored := !pairs[leader].IsMissing
 	switch isMoving := f.Beat.Kind == protocol.BeatMove || f.Beat.Kind == protocol.BeatRealTime; {
+	case isMoving && w.Config().Bug == "" && !w.Inspector().HasWorkingLeader():
+		return leader + " leads, but has no quorum behind it."
 	case isMoving:
 		return leader + " leads."
 	case len(differing) > 0:

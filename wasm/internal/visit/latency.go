@@ -169,6 +169,7 @@ const (
 	// unknownCause stands for a time in which nothing was observed that explains a delay.
 	unknownCause = ""
 	networkCause = "the network"
+	leaderCause  = "a leader with a quorum"
 )
 
 // wait is a part of a critical path.
@@ -239,7 +240,14 @@ func (r *Run) criticalPath(x *request) (path []wait) {
 
 	// If the links end after the call, the request was stuck until then. The obstacles say why.
 	for _, obstacle := range t.obstacles {
-		obstacle.to = min(obstacle.to, begin)
+		switch {
+		case obstacle.cause != leaderCause || obstacle.from >= begin:
+			obstacle.to = min(obstacle.to, begin)
+		case obstacle.to == x.returned && x.outcome == linearize.Completed: // a wrong rule has done without that leader
+			obstacle = wait{from: obstacle.from, to: begin, cause: unknownCause}
+		default: // the links lead back into the election, which is still a part of the wait for a leader
+			path = slices.DeleteFunc(path, func(w wait) bool { return w.from >= begin && w.to <= obstacle.to })
+		}
 		if obstacle.from < obstacle.to {
 			path = append(path, obstacle)
 		}

@@ -5,8 +5,8 @@ import (
 
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/display"
 	"github.com/castaway-kv/castaway/raftsim/trace"
-	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/teach/raftplay"
 	"github.com/castaway-kv/castaway/wasm/internal/simshell"
 )
@@ -155,7 +155,7 @@ func (t *tracer) extendObstacles() {
 	case isHeldUp:
 		cause = t.holdUps[member].cause
 	case !inspector.HasWorkingLeader():
-		cause = "a leader with a quorum"
+		cause = leaderCause
 	case inspector.IsBlocked(member, leader) || inspector.IsBlocked(leader, member):
 		cause = raft.Name(member) + " to be reconnected"
 	case w.Replica(member) != nil && w.Replica(member).Applied() < t.commitAtCall:
@@ -203,18 +203,8 @@ func (t *tracer) arrival(e *trace.Event, receiver raft.ID, previous *wait) *wait
 	}
 
 	// The trace does not say when the message has reached the receiver, so that is estimated.
-	heldSince := max(holdUp.from, min(e.Time, e.Sent+t.latency(e)))
+	latency := display.Latencies(t.world)(e.Member, e.Peer)
+	heldSince := max(holdUp.from, min(e.Time, e.Sent+latency))
 	flight := &wait{from: e.Sent, to: heldSince, cause: networkCause, previous: previous}
 	return &wait{from: heldSince, to: e.Time, cause: holdUp.cause, previous: flight}
-}
-
-// latency returns the average time that the link needs for the message that arrives in e.
-func (t *tracer) latency(e *trace.Event) unit.Time {
-	latency := t.world.Config().Network.Latency
-	for _, v := range t.world.Inspector().Links() {
-		if v.From == e.Member && v.To == e.Peer && v.Link != nil {
-			latency = v.Link.Latency
-		}
-	}
-	return (latency.Min + latency.Max) / 2
 }
