@@ -121,6 +121,9 @@ func (r *Recorder) describeRaft(f flight) (m Message) {
 			return m // it only asks how much has arrived
 		}
 		m = Message{Label: "snapshot", Tone: ToneEntry}
+		if r.Shows(Values) { // a lesson introduces the word only after the learner has seen the idea
+			m.Label = "result"
+		}
 		m.Details = []string{fmt.Sprint("of #1 to #", message.Snapshot.Last.Index)}
 	case *raft.InstallSnapshotReply:
 		if message.Match > 0 { // the other replies acknowledge only a part of the snapshot

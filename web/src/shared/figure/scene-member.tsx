@@ -142,7 +142,7 @@ export function SceneLog({ member, indexes, box, size, isRow }: SceneLogProps) {
         <g class="f-slot snapshot" transform={translate({ x: indent + (pitch * replaced) / 2, y: 0 })}>
           <SlotBox width={pitch * replaced} height={box.height} />
           <text y={px(font * 0.36)}>
-            {fittingLabel([`snapshot of #1 to #${snapshotIndex}`, "snapshot"], font, pitch * replaced)}
+            {fittingLabel([`result of #1 to #${snapshotIndex}`, "result"], font, pitch * replaced)}
           </text>
         </g>
       )}

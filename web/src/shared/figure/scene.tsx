@@ -432,7 +432,7 @@ function describeCluster({ members, clients = [], blocked = [], sides = [] }: Cl
     m.pair?.text,
     ...(m.notes ?? []),
     describeDisk(m),
-    m.snapshotIndex && `snapshot of #1 to #${m.snapshotIndex}`,
+    m.snapshotIndex && `result of #1 to #${m.snapshotIndex}`,
     ...(m.log ?? []).map(
       (e) =>
         `#${e.index} ${e.label}${e.term ? ` of term ${e.term}` : ""}${e.tentative ? " (unconfirmed)" : ""}`,
