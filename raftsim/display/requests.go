@@ -34,7 +34,7 @@ func FormatEntry(e *raft.Entry) (label Label, detail string) {
 	} else if ok && in.Ticket == 0 {
 		return newLabel("expire"), fmt.Sprintf("lease %v has expired", r.ID)
 	}
-	return commandLabel(in.Request), Clip(fmt.Sprint(in.Request))
+	return commandLabel(in.Request), Clip(unescapeHarmless(fmt.Sprint(in.Request)))
 }
 
 // FormatResult describes how op ended: with a response, a refusal or an unknown outcome.

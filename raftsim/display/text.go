@@ -3,10 +3,12 @@ package display
 import (
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"unicode"
 	"unicode/utf8"
 
+	"github.com/castaway-kv/castaway/internal/text/escape"
 	"github.com/castaway-kv/castaway/raftsim"
 )
 
@@ -22,6 +24,25 @@ func Sentence(w *raftsim.World, text string) string {
 		text += "."
 	}
 	return text
+}
+
+// unescapeHarmless restores the characters that Go's quoting escapes although a page can show them, such as the joiners
+// in emoji and Persian. Escaped control characters, quotes, and backslashes stay as they are.
+func unescapeHarmless(quoted string) string {
+	var text strings.Builder
+	for quoted != "" {
+		r, isMultibyte, rest, err := strconv.UnquoteChar(quoted, '"')
+		if err != nil { // a quotation mark that opens or closes a string
+			rest = quoted[1:]
+		}
+		if isMultibyte && escape.Line(string(r)) == string(r) {
+			text.WriteRune(r)
+		} else {
+			text.WriteString(strings.TrimSuffix(quoted, rest))
+		}
+		quoted = rest
+	}
+	return text.String()
 }
 
 // maxText is the maximum displayed length of a key, a value or a request, in characters.

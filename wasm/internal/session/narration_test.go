@@ -455,3 +455,18 @@ func TestHeadlineOfALeaderThatIsCutOff(t *testing.T) {
 		l.checkOmits("no quorum")
 	})
 }
+
+func TestTooltipsShowTextAsTyped(t *testing.T) {
+	for value, want := range map[string]string{
+		"👩\u200d💻":   "\"👩\u200d💻\"",
+		`a\u200d`:    `"a\\u200d"`,
+		"a\u202eb\n": `"a\u202eb\n"`,
+	} {
+		withLab(t, func(l *lab) {
+			l.make("client Ann@S1 put k " + kv.Quote(value))
+			if got := l.Members[0].Log[1].Detail; got != "put k "+want {
+				l.Errorf("the tooltip for %q is %q", value, got)
+			}
+		})
+	}
+}
