@@ -8,9 +8,9 @@ import (
 	"reflect"
 	"slices"
 	"strings"
-	"unicode"
 
 	"github.com/castaway-kv/castaway/fuzz"
+	"github.com/castaway-kv/castaway/internal/english"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
@@ -168,16 +168,7 @@ func (d delivery) String() string {
 func actionName(a action.Action) string { return reflect.TypeOf(a).Name() }
 
 // formatTypeName turns a name such as FlipBit into "flip bit".
-func formatTypeName(name string) string {
-	var b strings.Builder
-	for i, r := range name {
-		if i > 0 && unicode.IsUpper(r) {
-			b.WriteByte(' ')
-		}
-		b.WriteRune(unicode.ToLower(r))
-	}
-	return b.String()
-}
+func formatTypeName(name string) string { return strings.ToLower(english.SplitName(name)) }
 
 // counter records the events of one run and their coverage, and passes them on to another observer, if there is one.
 // Frequent events only increment an element of an array.

@@ -35,8 +35,8 @@ func TestEveryFaultHasWords(t *testing.T) {
 				if sentence := trace.DescribeAction(a); isScenarioSyntax(sentence, a) {
 					t.Fatalf("the sentence %q is scenario syntax: see raftsim/trace/describe_action.go", sentence)
 				}
-				if title := raftplay.Title(a); isScenarioSyntax(title, a) {
-					t.Fatalf("the title %q is scenario syntax: see Title in teach/raftplay", title)
+				if title := raftplay.Clause(a); isScenarioSyntax(title, a) {
+					t.Fatalf("the title %q is scenario syntax: see Clause in teach/raftplay", title)
 				}
 			}
 		})

@@ -4,6 +4,7 @@ package english
 import (
 	"strconv"
 	"strings"
+	"unicode"
 )
 
 // List returns "a", "a and b" or "a, b and c".
@@ -57,4 +58,15 @@ func Number[N int | int64](n N) string {
 		text = text[:i] + "," + text[i:]
 	}
 	return text
+}
+
+// SplitName puts spaces between the words of an identifier, so that LeaderCompleteness becomes "Leader Completeness".
+func SplitName(identifier string) (words string) {
+	for i, r := range identifier {
+		if i > 0 && unicode.IsUpper(r) {
+			words += " "
+		}
+		words += string(r)
+	}
+	return words
 }

@@ -31,6 +31,7 @@ func (r *Recorder) draw(members memberViews, now unit.Time) Cluster {
 	for _, id := range r.world.MemberIDs() {
 		v := members[id]
 		m := r.drawMember(&v, now)
+		m.Notes = r.remarks(&v)
 		m.Log = r.drawLog(&v, c.Indexes)
 		m.SnapshotIndex = uint64(v.Snapshot)
 		c.Members = append(c.Members, m)
@@ -70,10 +71,10 @@ func chooseIndexes(members memberViews) (indexes []uint64) {
 	return indexes
 }
 
-// drawMember returns the picture of a member without its log, with the election timer as it will be at the time now. It
-// sets only the fields whose topics are shown.
+// drawMember returns the picture of a member without its log and notes, with the election timer as it will be at the
+// time now. It sets only the fields whose topics are shown.
 func (r *Recorder) drawMember(v *raftsim.MemberView, now unit.Time) Member {
-	m := Member{ID: int(v.ID), Name: raft.Name(v.ID), Role: display.RoleFollower, Notes: r.remarks(v)}
+	m := Member{ID: int(v.ID), Name: raft.Name(v.ID), Role: display.RoleFollower}
 	switch {
 	case !v.Up:
 		m.Role = display.RoleDown

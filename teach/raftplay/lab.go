@@ -16,9 +16,6 @@ import (
 // The lab plays a run while it happens, and can stop at any instant. So instead of finished beats, a Recorder with
 // IsLive gives it the present: the picture, the messages on their way, and the sentences so far.
 
-// LabTopics are the topics of the lab.
-var LabTopics = []Topic{Leaders, Logs, Commits, Elections, Terms, Timers, LastEntry, PreviousEntry, NoOps, Reads}
-
 // maxHistory is the number of messages that History returns at least, once there are that many.
 const maxHistory = 300
 

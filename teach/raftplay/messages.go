@@ -243,10 +243,6 @@ func (r *Recorder) describeAppend(f *flight, request *raft.AppendEntries) Messag
 	isHeld := f.fate == InFlight && f.to.Up
 	isNewLeader := f.to.Leader == 0 || f.to.Term != request.Term
 
-	heartbeat := func(label string, isMinor bool) Message {
-		return Message{Label: label, Tone: ToneEntry, Minor: isMinor}
-	}
-
 	switch entries := request.Entries; {
 	case len(entries) > 0:
 		label := FormatEntry(&entries[len(entries)-1])
@@ -265,11 +261,11 @@ func (r *Recorder) describeAppend(f *flight, request *raft.AppendEntries) Messag
 		if r.Shows(Logs) {
 			label = fmt.Sprintf("#%d committed", min(request.Commit, f.from.Last.Index))
 		}
-		return heartbeat(label, !r.Shows(Indexes))
+		return Message{Label: label, Tone: ToneEntry, Minor: !r.Shows(Indexes)}
 	case r.Shows(Timers) && f.to.Up:
-		return heartbeat("I’m here", true)
+		return Message{Label: "I’m here", Tone: ToneEntry, Minor: true}
 	case r.Shows(Elections) && isNewLeader && (hasArrived || isHeld):
-		return heartbeat("I lead", true)
+		return Message{Label: "I lead", Tone: ToneEntry, Minor: true}
 	}
 	return Message{}
 }

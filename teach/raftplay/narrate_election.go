@@ -123,10 +123,8 @@ func (r *Recorder) describeCandidacy(a attempt, singular, plural string) {
 	// Once an election drags on, a summary doesn't introduce further candidates either.
 	isDraggingOn := r.SummarizesElections && len(r.repeaters) > 0 && !a.isPreVote
 	if r.saidOfElection.isNews(id, r.state(id).Role) && !isDraggingOn {
-		s := newDecision(id, singular, plural)
+		s := newDecision(id, candidacy, a, singular, plural)
 		s.Beat = 0
-		s.tag.kind = candidacy
-		s.attempt = a
 		s.hasTimedOut = slices.Contains(r.timedOut, id)
 		r.announce(announcement{s, isVoteRequest})
 	} else if !a.isPreVote {

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"unicode"
 
 	"github.com/castaway-kv/castaway/internal/english"
 	"github.com/castaway-kv/castaway/kv"
@@ -36,20 +35,17 @@ func (r *Recorder) describeDiskFailure(e *trace.Event) {
 	r.addFallback(raft.Name(e.Member) + cause + ", so it stops")
 }
 
-// isInTitle reports whether this step has executed a scheduled action, on a page that shows the [Title] of each action.
+// isInTitle reports whether this step has executed a scheduled action, on a page that shows its [Clause] as a title.
 // A sentence about the action would then only repeat the title.
 func (r *Recorder) isInTitle() bool {
 	return r.HasTitles && r.world.Driver().ActionsDone() > r.actionsDone
 }
 
-// quorumTag is the tag of the sentences of describeQuorum.
-var quorumTag = tag{kind: quorumCount}
-
 // describeQuorum says whether the leader still reaches a quorum after a fault or a repair. It
 // says nothing if the leader reaches all voters, or has been replaced without noticing. The sentences replace those
 // about an earlier fault of this turn.
 func (r *Recorder) describeQuorum() {
-	r.withdraw(quorumTag)
+	r.withdraw(tag{kind: quorumCount})
 	leader := r.world.Leader()
 	knowsSuccessor := func(id raft.ID) bool { return r.state(id).Last.Term > r.state(leader).Term }
 	if r.DoubtsRules || leader == 0 || r.state(leader).Members.Joint() ||
@@ -64,25 +60,21 @@ func (r *Recorder) describeQuorum() {
 	switch {
 	case !hasQuorum && !r.world.Config().Options.CheckQuorum:
 		text := "%s: no quorum. Unlike etcd, %s doesn’t check that, and keeps its crown."
-		r.add(text, side, raft.Name(leader)).tag = quorumTag
+		r.add(text, side, raft.Name(leader)).tag.kind = quorumCount
 		if followers := r.oneWayFollowers(leader); len(followers) > 0 {
-			verb := english.Plural(len(followers), "gets", "get")
-			r.add("%s still %s its heartbeats, so nobody takes over.", listMembers(followers), verb).tag = quorumTag
+			subject := listMembers(followers) + english.Plural(len(followers), " still gets", " still get")
+			r.add("%s its heartbeats, so nobody takes over.", subject).tag.kind = quorumCount
 		}
 	case !hasQuorum:
-		r.add("%s: no quorum.", side).tag = quorumTag
+		r.add("%s: no quorum.", side).tag.kind = quorumCount
 	case reached < voters:
-		r.add("%s: still a quorum.", side).tag = quorumTag
+		r.add("%s: still a quorum.", side).tag.kind = quorumCount
 	}
 }
 
 // oneWayFollowers returns the running voters that get the messages of their leader, but can't reply. It returns nil
 // unless the leader keeps all running voters from starting an election.
 func (r *Recorder) oneWayFollowers(leader raft.ID) (followers []raft.ID) {
-	if r.world.Member(leader).Paused {
-		return nil
-	}
-
 	links := r.world.Inspector()
 	own := r.state(leader)
 	for _, id := range own.Members.Voters {
@@ -119,7 +111,7 @@ func (r *Recorder) describeStart(e *trace.Event) {
 	case vote != 0 && r.Shows(Votes):
 		r.add("%s is back, and finds its vote for %s on its disk.", name, whom).IsDecision = true
 	case r.Shows(Terms) && r.Shows(Logs):
-		r.withdraw(quorumTag) // the count may no longer be true
+		r.withdraw(tag{kind: quorumCount}) // the count may no longer be true
 		disk := fmt.Sprintf(", with term %d and a log up to #%d from", e.Term, e.Index)
 		r.addAbout(e.Member, "starts as a follower"+disk+" its disk", "start as followers"+disk+" their disks")
 		clear(r.saidOfElection)
@@ -208,34 +200,16 @@ func (r *Recorder) describeMembers(after *raft.Configuration) {
 // describeViolation says, with ExplainsSafety, which safety property this step has violated.
 func (r *Recorder) describeViolation() {
 	if v := r.world.Violation(); r.ExplainsSafety && v != nil {
-		r.add("At this moment, %s. That violates %s.", display.Clip(v.Detail), NameProperty(v.Property)).Tone = ToneNo
+		property := english.SplitName(v.Property)
+		r.add("At this moment, %s. That violates %s.", display.Clip(v.Detail), property).Tone = ToneNo
 		if v.Index == 1 && r.world.Config().Options.NoOp && r.world.Record().NumOps() == 0 {
 			r.add("No write is at stake yet, because #1 is only the leader’s empty entry.")
 		}
 	}
 }
 
-// NameProperty returns "Leader Completeness" for LeaderCompleteness.
-func NameProperty(property string) (name string) {
-	for i, c := range property {
-		if i > 0 && unicode.IsUpper(c) {
-			name += " "
-		}
-		name += string(c)
-	}
-	return name
-}
-
-// Title names a move in the lab's story. The common moves have a short title, such as "Cut off S1 and S2". The others
-// have the sentence of the trace, such as "The clock of S3 runs 50% fast".
-func Title(a action.Action) string {
-	if IntentOf(a) != (Intent{}) {
-		return Clause(a) // it begins with a client's name, which stays as it was typed
-	}
-	return english.Capitalize(Clause(a))
-}
-
-// Clause returns the title of an action as it appears in the middle of a sentence: "crash S1", or "S1 resumes".
+// Clause names an action for a title in the lab's story. The common actions have a short name, such as "cut off S1 and
+// S2". The others have the sentence of the trace, such as "the clock of S3 runs 50% fast".
 func Clause(whole action.Action) string {
 	a, targets := whole, action.Targets(whole)
 	if each, ok := a.(action.Each); ok {

@@ -290,7 +290,7 @@ func (r *Recorder) describeRejection(follower, leader raft.ID, m *raft.AppendEnt
 		return ok && receiver == leader && !reply.Success
 	}
 	sayNo := func(singular, plural string) {
-		r.announce(announcement{newDecision(follower, singular, plural), isRejection})
+		r.announce(announcement{newDecision(follower, 0, attempt{}, singular, plural), isRejection})
 	}
 
 	// A heartbeat has no entries, but its refusal also makes the leader send those that the follower lacks.

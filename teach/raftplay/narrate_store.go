@@ -25,9 +25,10 @@ import (
 // waiter is a client's key in the queue of a lock or an election.
 type waiter struct {
 	queue.Waiter
-	client     string
-	isElection bool
-	state      waiterState
+	client string
+	// prize is what the client achieves once its key is the oldest, such as "holds the lock".
+	prize string
+	state waiterState
 }
 
 // waiterState is what has been said about a waiter.
@@ -48,14 +49,6 @@ const (
 	// left means that the holder has deleted its own key, or that the key was deleted before its turn.
 	left
 )
-
-// prize returns what x achieves once its key is the oldest in its queue, as the predicate of a sentence.
-func (x *waiter) prize() string {
-	if x.isElection {
-		return "wins the election"
-	}
-	return "holds the lock"
-}
 
 // Quote returns a key or a value as it can stand in a sentence: as it was typed, but truncated, and with escapes for
 // the characters that would garble a page. Text that is empty, or has a space or an escape, gets quotation marks.
@@ -348,9 +341,11 @@ func (r *Recorder) describeEffect(e *trace.Event) {
 	case kv.TxnResponse:
 		if joins && response.Succeeded && client != "" {
 			joined.Created = response.Revision
-			// A candidate in an election puts its proposal into the key. The key for a lock is empty.
-			hasValue := e.Request.(kv.TxnRequest).Success[0].(kv.PutRequest).Value != ""
-			r.waiters = append(r.waiters, waiter{Waiter: joined, client: client, isElection: hasValue})
+			prize := "holds the lock"
+			if put := e.Request.(kv.TxnRequest).Success[0].(kv.PutRequest); put.Value != "" { // a candidate's proposal
+				prize = "wins the election"
+			}
+			r.waiters = append(r.waiters, waiter{Waiter: joined, client: client, prize: prize})
 			return
 		} else if client != "" && !joins {
 			r.describeCompare(e.Member, e.Request.(kv.TxnRequest), response)
@@ -522,15 +517,15 @@ func (r *Recorder) describePlace(x *waiter, now string) {
 	switch first := r.firstWaiter(x.Queue); {
 	case first == x:
 		x.state = holding
-		r.add("%s’s key is %sthe oldest under %s, so %[1]s %[4]s.", x.client, now, Quote(x.Queue+"/"), x.prize())
-		r.outcome = fmt.Sprintf("%s %s.", x.client, x.prize())
+		r.add("%s’s key is %sthe oldest under %s, so %[1]s %[4]s.", x.client, now, Quote(x.Queue+"/"), x.prize)
+		r.outcome = fmt.Sprintf("%s %s.", x.client, x.prize)
 	case first != nil && first.client == x.client:
 		r.add("%s already has a key from revision %d, so the new one waits behind it.", x.client, first.Created)
 		r.outcome = x.client + "’s new key waits behind an older one."
 	case first != nil:
 		text := "%s’s key is older, from revision %d rather than %d, so %s waits until it is gone."
 		r.add(text, first.client, first.Created, x.Created, x.client)
-		r.outcome = fmt.Sprintf("%s %s, and %s waits.", first.client, first.prize(), x.client)
+		r.outcome = fmt.Sprintf("%s %s, and %s waits.", first.client, first.prize, x.client)
 	default:
 		r.add("Another key under %s is older, so %s waits.", Quote(x.Queue+"/"), x.client)
 	}

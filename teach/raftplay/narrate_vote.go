@@ -62,9 +62,7 @@ func (b ballot) reply(k kind, g ground, singular, plural string) {
 		return
 	}
 
-	s := newDecision(b.voter, singular, plural)
-	s.tag.kind = k
-	s.attempt = b.attempt
+	s := newDecision(b.voter, k, b.attempt, singular, plural)
 	candidate := b.candidate // capturing b would keep its recorder and world alive in every clone
 	b.announce(announcement{s, func(receiver raft.ID, m raft.Message) bool {
 		return receiver == candidate && isVoteReply(m)
@@ -74,9 +72,7 @@ func (b ballot) reply(k kind, g ground, singular, plural string) {
 // ignore reports that the voter sends no reply, and why.
 func (b ballot) ignore(singular, plural string) {
 	if b.isNews(refusal, noGround) {
-		s := b.record(newDecision(b.voter, singular, plural))
-		s.tag.kind = refusal
-		s.attempt = b.attempt
+		b.record(newDecision(b.voter, refusal, b.attempt, singular, plural))
 	}
 }
 

@@ -29,7 +29,7 @@ type Options struct {
 	// IsLive is set if the page draws the present moment while the run goes on. The recorder then keeps no beats; see
 	// lab.go.
 	IsLive bool
-	// HasTitles is set if the page names each action with [Title], so that no sentence has to repeat it.
+	// HasTitles is set if the page names each action with [Clause], so that no sentence has to repeat it.
 	HasTitles bool
 	// DoubtsRules is set if the reader is looking for a wrong rule. The recorder then does not say who has a quorum
 	// or why nobody wins, and reports what a leader was told instead of what its followers have.
@@ -63,7 +63,7 @@ type Options struct {
 // whose requests are narrated.
 func LabOptions(follows func(client string) bool) Options {
 	return Options{
-		Topics:  LabTopics,
+		Topics:  []Topic{Leaders, Logs, Commits, Elections, Terms, Timers, LastEntry, PreviousEntry, NoOps, Reads},
 		Follows: follows,
 
 		IsLive:    true,

@@ -170,9 +170,10 @@ type announcement struct {
 }
 
 // newDecision returns a sentence about a decision of member id, which the figure shows in the next beat, when the reply
-// arrives.
-func newDecision(id raft.ID, singular, plural string) sentence {
-	return sentence{Note: Note{Text: singular, Beat: 1, IsDecision: true}, subject: id, plural: plural}
+// arrives. The stage and the attempt are zero unless the decision is part of an election.
+func newDecision(id raft.ID, stage kind, a attempt, singular, plural string) sentence {
+	note := Note{Text: singular, Beat: 1, IsDecision: true}
+	return sentence{Note: note, subject: id, plural: plural, tag: tag{kind: stage}, attempt: a}
 }
 
 // isSentIn reports whether e is the departure of the announced message.

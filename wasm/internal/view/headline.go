@@ -27,7 +27,7 @@ func headlineOf(r *visit.Run, f *protocol.Frame, outcome string) raftplay.Note {
 	case v.Harm != nil:
 		return raftplay.Note{Text: describeHarm(w, v.Harm), Tone: raftplay.ToneHarm}
 	case v.Cause != nil && !predatesVisit(r, v.Cause):
-		text := raftplay.NameProperty(v.Cause.Property) + " is violated"
+		text := english.SplitName(v.Cause.Property) + " is violated"
 		if w.HasEnded() {
 			text += ", which ends this run"
 		} else if isLinearizable(v) {
@@ -74,7 +74,7 @@ func describeHarm(w *raftsim.World, harm *protocol.Cause) string {
 		blamed := harm.Bars[i]
 		return fmt.Sprintf("No order of the requests explains that %s got “%s”.", blamed.Client, blamed.Response)
 	}
-	return "The guarantee " + raftplay.NameProperty(harm.Property) + " is violated."
+	return "The guarantee " + english.SplitName(harm.Property) + " is violated."
 }
 
 // largestGroup returns the largest number of running voters that exchange messages with one of them, including that
