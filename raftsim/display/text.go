@@ -45,6 +45,24 @@ func unescapeHarmless(quoted string) string {
 	return text.String()
 }
 
+// Contrast formats two values with show, which may shorten or escape them, without letting different values look alike.
+func Contrast(a, b string, show func(string) string) (shownA, shownB string) {
+	switch {
+	case a == b:
+	case escape.Line(a) == escape.Line(b): // one has a backslash where the other has a control character
+		return Clip(strconv.Quote(a)), Clip(strconv.Quote(b))
+	case show(a) == show(b):
+		const context = 8
+		same := 0
+		for same < min(len(a), len(b)) && a[same] == b[same] {
+			same++
+		}
+		start := max(0, same-context)
+		a, b = "…"+strings.ToValidUTF8(a[start:], ""), "…"+strings.ToValidUTF8(b[start:], "")
+	}
+	return show(a), show(b)
+}
+
 // maxText is the maximum displayed length of a key, a value or a request, in characters.
 const maxText = 200
 

@@ -101,7 +101,7 @@ func (r *Recorder) whyNobodyWins(candidates []raft.ID) string {
 	case isInStep && timeout.Min == timeout.Max:
 		return "Without random timers, they time out together in each term, and split the votes again."
 	case r.hasLostBallots:
-		return "The network loses some of the requests or the votes."
+		return "The network loses their requests or the votes."
 	case isSplit:
 		return "Several candidates have asked at about the same time, which splits the votes."
 	}

@@ -265,7 +265,7 @@ func formatFinding(f *kv.Finding) string {
 	case isMissing:
 		field = key + " does not exist, so its " + f.Target.FieldName()
 	case f.Target == kv.TargetValue:
-		actual, operand = Quote(f.Pair.Value), Quote(f.Value)
+		actual, operand = display.Contrast(f.Pair.Value, f.Value, Quote)
 	case f.Target == kv.TargetLease:
 		actual, operand = f.Pair.Lease.String(), kv.LeaseID(f.Number).String()
 	}

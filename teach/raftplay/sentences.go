@@ -105,13 +105,14 @@ type group struct {
 	subjects []raft.ID
 }
 
-// merge lets members with the same predicate share a sentence, unless that would reorder what one of them has done.
+// merge lets members with the same predicate share a sentence, unless that would move one of them ahead of its own
+// earlier sentence, or ahead of a leader's stepping down, which may be its cause.
 func merge(sentences []sentence) (groups []group) {
 	for _, s := range sentences {
 		isAlike := func(g group) bool { return g.Text == s.Text && g.IsRoutine == s.IsRoutine }
-		hasSubject := func(g group) bool { return slices.Contains(g.subjects, s.subject) }
+		mustFollow := func(g group) bool { return slices.Contains(g.subjects, s.subject) || g.tag.kind == aftermath }
 		i := slices.IndexFunc(groups, isAlike)
-		if s.plural != "" && s.tag.kind != win && i >= 0 && !slices.ContainsFunc(groups[i+1:], hasSubject) {
+		if s.plural != "" && s.tag.kind != win && i >= 0 && !slices.ContainsFunc(groups[i+1:], mustFollow) {
 			groups[i].subjects = with(groups[i].subjects, s.subject)
 		} else {
 			groups = append(groups, group{s, []raft.ID{s.subject}})

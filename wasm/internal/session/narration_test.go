@@ -301,6 +301,25 @@ func TestDecisionsNameTheirValues(t *testing.T) {
 	})
 }
 
+func TestDifferentValuesLookDifferent(t *testing.T) {
+	withLab(t, func(l *lab) {
+		l.make("Ann type put u https://example.org/releases/v1", `Ann type put p 'C:\new'`)
+		l.make(`Ann type txn --compare 'value("u") = "https://example.org/releases/v2"' --then 'get u'`)
+		l.make(`Ann type txn --compare 'value("p") = "C:\new"' --then 'get p'`)
+		l.checkSays("the value of u is …leases/v1, not …leases/v2", `the value of p is "C:\\new", not "C:\new"`)
+	})
+}
+
+// S2 keeps hearing from S1 until S1 steps down.
+func TestSentencesAreNotMergedAheadOfTheirCause(t *testing.T) {
+	withLab(t, func(l *lab) {
+		l.do(protocol.CmdOpen, "castaway 1\nmembers 4\nat 0s timeout S1\nat 1s partition S1 S2 | S3 S4\nrun 4s\n")
+		l.goTo(int64(4 * unit.Second))
+		l.checkSays("S3 and S4 hear no leader", "S1 gives up its crown")
+		l.checkOmits("S2, S3 and S4 hear no leader")
+	})
+}
+
 func TestUsersTextAppearsAsTyped(t *testing.T) {
 	withLab(t, func(l *lab) {
 		shown := func(text string) string {
