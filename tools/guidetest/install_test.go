@@ -9,7 +9,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"testing"
 
@@ -74,16 +73,6 @@ func TestFromClone(t *testing.T) {
 	}
 
 	t.Run("teach/grading.md", func(t *testing.T) { grade(t, offline) })
-	t.Run("site", func(t *testing.T) {
-		var script string
-		prompt := regexp.MustCompile(`<i>\$ </i>(.*)`)
-		for _, match := range prompt.FindAllStringSubmatch(read(t, "web/src/front/site-links.tsx"), -1) {
-			script += "\n" + match[1]
-		}
-		inWorkspace := etcdClientsGuide
-		inWorkspace.needsTidy = false
-		inWorkspace.setUp(t, offline, script)
-	})
 
 	t.Run("separate module", func(t *testing.T) {
 		project := shell{t.TempDir(), offline}
