@@ -66,7 +66,8 @@ async function webkitTab(): Promise<Tab> {
         return { x: Math.round(x + width / 2), y: Math.round(y + height / 2) };`,
         await driver.findElement(By.xpath(xpath)),
       );
-      await driver.actions().move(center).click().perform();
+      // Without the pause, the next click in the same place would count as a double click, which lessons ignore.
+      await driver.actions().move(center).click().pause(600).perform();
     },
     type: (text) => driver.switchTo().activeElement().sendKeys(text.replaceAll("\n", "\uE007")),
     close: () => driver.quit().finally(() => service.kill()),
