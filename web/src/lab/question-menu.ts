@@ -1,14 +1,14 @@
 import type { IconName } from "../shared/figure/targets";
 import type { Player } from "../shared/player";
-import { docsUrl, prerenderedSubpage, questionUrl } from "../shared/site";
+import { docsUrl, questionUrl } from "../shared/site";
 import type { MenuItem, MenuPage } from "./menu";
 import { chooseFile, openQuestion } from "./open";
 import { questions, topics } from "./questions";
 import { urlParams } from "./url-params";
 
-/** Returns the name of the question that the page was loaded for, or "". Any fragment overrides a question's page. */
+/** Returns the name of the question that the page was loaded for, or "". */
 export function questionInAddress(): string {
-  return urlParams.question || (location.hash === "" ? (prerenderedSubpage() ?? "") : "");
+  return urlParams.question;
 }
 
 /** Returns an item that plays a question at once. It is also a link to the question's own page. */

@@ -2,7 +2,7 @@ import { useRef, useState } from "preact/hooks";
 import { copyToClipboard, downloadBlob, downloadText } from "../shared/download";
 import { exportPng, exportSvg } from "../shared/export-image";
 import type { Player } from "../shared/player";
-import { pageUrl, prerenderedSubpage, questionUrl } from "../shared/site";
+import { questionUrl } from "../shared/site";
 import { formatSeconds } from "../shared/time";
 import { Item, type Items, openMenu } from "./menu";
 import { questions } from "./questions";
@@ -123,8 +123,7 @@ function LinkForm({ link, time, question }: { link: string; time: number; questi
  */
 export function shareUrl(link: string, startTime: number | null, hide: boolean): string {
   const { origin, pathname, protocol, href } = location;
-  let page = protocol === "file:" ? href.replace(/[?#].*$/, "") : `${origin}${pathname}`;
-  if (prerenderedSubpage()) page = new URL(pageUrl("lab"), href).href; // the question's preview would not fit the run
+  const page = protocol === "file:" ? href.replace(/[?#].*$/, "") : `${origin}${pathname}`;
   const fragment = link.replace(/^[^#]*/, "");
   return [
     `${page}${fragment}`,
