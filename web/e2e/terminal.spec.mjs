@@ -194,6 +194,51 @@ test("a lease is listed until it ends, and takes its keys along in one revision"
   await expect(jobs(page)).toContainText("stopped");
 });
 
+for (const viewport of [
+  { width: 1280, height: 800 },
+  { width: 390, height: 664 },
+]) {
+  test.describe(`at a width of ${viewport.width}`, () => {
+    test.use({ viewport });
+
+    test("the second terminal shows the newest job's last event", async ({ page }) => {
+      const pane = page.getByRole("region", { name: "Terminal 2" });
+      await open(page);
+      await follow(page, "Lock", 3);
+      await run(page, "watch a", "watch b", "watch c");
+      await expect(jobs(page)).toHaveCount(5);
+      await jobs(page).first().scrollIntoViewIfNeeded();
+
+      await run(page, "watch leader");
+      await expect(jobs(page).nth(5)).toContainText("watching");
+      await run(page, "put leader A", "del leader");
+      await expect(pane).toContainText("DELETE");
+      await pane.evaluate((element) => element.scrollIntoView({ block: "center" }));
+      await expect(pane.getByText("DELETE")).toBeInViewport({ ratio: 1 });
+      await expect(jobs(page).last().locator(".job-head")).toBeInViewport({ ratio: 1 });
+      await screenshot(page, `terminal-jobs-${viewport.width}`);
+    });
+
+    test("a table scrolls instead of wrapping, and similar keys have different labels", async ({ page }) => {
+      const table = output(page).locator(".table");
+      const folder = "/registry/apiextensions.k8s.io/customresourcedefinitions/services";
+      await open(page);
+      await run(page, `put ${folder}/orders/config 1`, `put ${folder}/payments/config 2`);
+      await expect(keys(page).locator(".k-name")).toHaveText([/orders/, /payments/]);
+
+      await run(page, "endpoint status -w table");
+      await expect(table.locator(".line")).toHaveCount(5);
+      const rowsOf = (spans) => spans.map((span) => span.getClientRects().length);
+      expect(await table.locator(".line > span").evaluateAll(rowsOf)).toEqual([1, 1, 1, 1, 1]);
+      await expectFitsWidth(page);
+      await audit(page, "a table");
+      await screenshot(page, `terminal-table-${viewport.width}`);
+      await table.press("ArrowRight");
+      await expect.poll(() => table.evaluate((element) => element.scrollLeft)).toBeGreaterThan(0);
+    });
+  });
+}
+
 test("a key expires with its lease, and a recipe stops if that comes too early", async ({ page }) => {
   // Without storage, the node runs in the page and reads the page's clock. That clock only moves in `elapse`.
   await page.addInitScript(() => {

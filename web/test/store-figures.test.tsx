@@ -2,8 +2,9 @@ import { renderToString } from "preact-render-to-string";
 import { describe, expect, it } from "vitest";
 import type { Lanes, Row } from "../src/engine/figure";
 import { HistoryFigure } from "../src/shared/figure/history";
+import { keyLabels } from "../src/shared/figure/key-labels";
 import { layOutLanes, leaseOutline } from "../src/shared/figure/lanes-layout";
-import { textWidth } from "../src/shared/figure/svg-signs";
+import { measure, textWidth } from "../src/shared/figure/svg-signs";
 
 const textOf = (row: Row) =>
   renderToString(<HistoryFigure history={{ clients: ["A", "B"], rows: [row] }} />)
@@ -57,6 +58,46 @@ describe("lanes", () => {
       [2, 0.5],
       [2, 1],
       [6, 0],
+    ]);
+  });
+});
+
+describe("key labels", () => {
+  const labelsOf = (keys: string[], width: number) => keyLabels(keys, 14, width);
+  const services = ["billing", "orders", "payments"].map((name) => `/registry/services/${name}/config`);
+
+  it.each([
+    [services],
+    [
+      ["pods", "jobs"].flatMap((kind) =>
+        [1, 2].map((n) => `/registry/${kind}/default/web-${n}/status/current`),
+      ),
+    ],
+    [["demo/printer/694d8a94b2897281", "demo/printer/694de14362897281", "demo/leader"]],
+    [["/registry/services/config", "/registry/services/config/backup/services/config"]],
+    [["👩‍💻", "👩‍🔬"].map((emoji) => `チーム/メンバー/${emoji}/プロフィール/設定`)],
+  ])("tell %j apart", (keys) => {
+    for (const width of [105, 160]) {
+      const labels = labelsOf(keys, width);
+      expect(new Set(labels).size, labels.join(" ")).toBe(keys.length);
+      for (const label of labels) expect(measure(label, 14)).toBeLessThan(width + 1);
+    }
+  });
+
+  it("keep both ends if those differ", () => {
+    const locks = ["demo/printer/694d8a94b2897281", "demo/printer/694de143062f7cd5"];
+    expect(labelsOf(locks, 160)).toEqual([
+      expect.stringMatching(/^demo\/p.*…2897281$/),
+      expect.stringMatching(/^demo\/p.*…62f7cd5$/),
+    ]);
+  });
+
+  it("keep the word that differs, and leave a short key alone", () => {
+    expect(labelsOf([...services, "/short"], 160)).toEqual([
+      expect.stringMatching(/billing\/config$/),
+      expect.stringMatching(/orders\/config$/),
+      expect.stringMatching(/payments/),
+      "/short",
     ]);
   });
 });

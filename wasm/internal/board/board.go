@@ -117,6 +117,8 @@ func call[R kv.Response](ctx context.Context, node ctl.Backend, request kv.Reque
 const (
 	maxText      = 60
 	maxShortText = 24
+	// The page shortens a row's key further, and it needs the part in which long keys differ.
+	maxRowKey = 200
 )
 
 // display returns a key or value as one line of about limit characters at most. Text that would be invisible or

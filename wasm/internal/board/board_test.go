@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -244,6 +245,26 @@ func TestLargeStore(t *testing.T) {
 			len(encoded) > 5000 || n.calls > maxCalls {
 			t.Errorf("%d calls, %d bytes: %s", n.calls, len(encoded), encoded)
 		}
+	}
+}
+
+func TestLongKeysStayDistinct(t *testing.T) {
+	const leased = "/registry/services/endpoints/default/orders"
+	folder := strings.Repeat("/folder", 20)
+	n := newNode()
+	grant := kv.LeaseGrantRequest{ID: 1, TTL: 60}
+	for _, request := range []kv.Request{grant, kv.PutRequest{Key: leased, Lease: 1}, kv.PutRequest{Key: folder + "/a"}} {
+		if _, err := n.Apply(0, request); err != nil {
+			t.Fatal(err)
+		}
+	}
+
+	f := figures(t, New(n))
+	if got := f.Revisions.Keys[0].Key; got != folder+"/a" {
+		t.Errorf("the first row has the key %s", got)
+	}
+	if got := f.Leases[0].Keys; !slices.Equal(got, []string{leased}) {
+		t.Errorf("the lease has the keys %q", got)
 	}
 }
 

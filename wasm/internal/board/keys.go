@@ -153,7 +153,7 @@ func (f keysFigure) draw(gauges map[kv.LeaseID]*figure.Lease, failure *Failure) 
 
 	for _, key := range slices.Sorted(maps.Keys(f.rows)) {
 		events := f.rows[key]
-		row := figure.KeyVersions{Key: display(key, maxText)}
+		row := figure.KeyVersions{Key: display(key, maxRowKey)}
 		// The key existed from its create revision on, so the versions before the oldest readable one were discarded.
 		if oldest := events[0].KV; oldest.Version > 1 && oldest.ModRevision <= f.oldest {
 			row.Versions = []figure.Version{{Revision: int64(oldest.CreateRevision), Discarded: true}}

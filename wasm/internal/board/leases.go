@@ -61,7 +61,7 @@ func (b *Board) readLeases(ctx context.Context, others []kv.LeaseID) (leasesFigu
 		if listed {
 			lease := Lease{ID: ctl.FormatLease(id), Time: *f.gauges[id], MoreKeys: max(0, len(r.Keys)-maxLeaseKeys)}
 			for _, key := range r.Keys[:len(r.Keys)-lease.MoreKeys] {
-				lease.Keys = append(lease.Keys, display(key, maxShortText))
+				lease.Keys = append(lease.Keys, display(key, maxText))
 			}
 			f.listed = append(f.listed, lease)
 		}

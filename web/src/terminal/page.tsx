@@ -6,7 +6,7 @@ import { SiteFooter, SiteHeader } from "../shared/site-header";
 import { StoreState } from "./figures";
 import type { Guide } from "./guide";
 import { type Outcome, recipes } from "./recipes";
-import { ScreenView } from "./screen";
+import { ScreenView, useScrollToEnd } from "./screen";
 import type { Job, Session } from "./session";
 import { ReplaceDialog, TransferButtons } from "./transfer";
 
@@ -190,22 +190,25 @@ function RecipeHint({ guide, onQuit }: { guide: Guide; onQuit: () => void }) {
   );
 }
 
-/** The second terminal, with a part for each command that blocks. */
+/** The second terminal, with a part for each command that blocks. If they don't all fit, it shows the newest. */
 function Jobs({ session, onSuggestion }: TerminalProps) {
   const jobs = session.jobs.value;
+  const box = useScrollToEnd<HTMLElement>(jobs.at(-1)?.id);
   return (
-    <section class="terminal second" aria-label="Terminal 2">
+    <section class="terminal second" aria-label="Terminal 2" ref={box}>
       {jobs.length === 0 && (
         <p class="idle">Commands that keep running, such as watch and lock, move here.</p>
       )}
-      {jobs.map((job) => (
-        <div class={job.screen.lines.length > 3 ? "job long" : "job"} key={job.id}>
-          <JobHead job={job} session={session} />
-          {job.screen.lines.length > 0 && (
-            <ScreenView screen={job.screen} label={`Output of job ${job.id}`} onSuggestion={onSuggestion} />
-          )}
-        </div>
-      ))}
+      <div>
+        {jobs.map((job) => (
+          <div class="job" key={job.id}>
+            <JobHead job={job} session={session} />
+            {job.screen.lines.length > 0 && (
+              <ScreenView screen={job.screen} label={`Output of job ${job.id}`} onSuggestion={onSuggestion} />
+            )}
+          </div>
+        ))}
+      </div>
     </section>
   );
 }

@@ -2,6 +2,7 @@ import { useRef, useState } from "preact/hooks";
 import type { KeyVersions, Marker, Revisions, Tone, Version } from "../../engine/figure";
 import type { Lane } from "../../engine/types";
 import { useSize } from "../size";
+import { keyLabels } from "./key-labels";
 import { RevisionPill, toneClass } from "./signs";
 import { Cross, fittingLabel, Label, measure, Pill, pillWidth, shorten, textWidth } from "./svg-signs";
 
@@ -71,6 +72,11 @@ export function RevisionsFigure(props: Props) {
   const laneHeight = size * 2.5;
   const roomForKeys = maxHeight - top - lanes.length * laneHeight - (size + 4) * (compacted > 0 ? 2 : 1);
   const keys = lastChanged(allKeys, Math.max(1, Math.floor(roomForKeys / minPitch)));
+  const keyNames = keyLabels(
+    keys.map(({ key }) => key),
+    size + 1,
+    left - 8,
+  );
   const hidden = (props.moreKeys ?? 0) + allKeys.length - keys.length;
 
   const usualHeight = narrow ? 28 : roomy ? 40 : 36;
@@ -135,7 +141,7 @@ export function RevisionsFigure(props: Props) {
           ),
         )}
         {keys.map((key, row) => (
-          <KeyRow key={key.key} versions={key} y={top + row * pitch} grid={grid} />
+          <KeyRow key={key.key} versions={key} name={keyNames[row]} y={top + row * pitch} grid={grid} />
         ))}
         {hasFields && <Fields keys={keys} grid={grid} top={top} pitch={pitch} />}
         {lanes.map((lane, i) => (
@@ -323,11 +329,11 @@ interface RowProps {
   grid: Grid;
 }
 
-function KeyRow({ versions, y, grid }: RowProps) {
+function KeyRow({ versions, name, y, grid }: RowProps & { name: string | undefined }) {
   return (
     <g>
       <Label x={0} y={y + grid.rowHeight / 2} size={grid.size + 1} class="k-name">
-        {shorten(versions.key, grid.size + 1, grid.x(grid.first) - 8, true)}
+        {name}
       </Label>
       {visibleVersions(versions, grid).map(({ version, until }, i) => (
         <VersionShape key={i} version={version} until={until} y={y} grid={grid} />

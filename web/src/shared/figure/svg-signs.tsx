@@ -18,24 +18,34 @@ export function measure(text: string, size: number): number {
   return [...text].reduce((sum, c) => sum + em(c) * size, 0);
 }
 
+/** Splits a text without separating the parts of an emoji or an accented letter. */
+export const charactersOf = (text: string) =>
+  Array.from(new Intl.Segmenter().segment(text), ({ segment }) => segment);
+
 /**
- * Shortens a text to a width, without splitting an emoji or an accented letter. With `keepEnd`, it keeps both ends,
- * because keys often differ only in the last part.
+ * Shortens a text to a width, replacing each omitted part with an ellipsis. The characters at the positions in
+ * `preferred` are kept first, in that order, and any remaining room goes to the start of the text.
  */
-export function shorten(text: string, size: number, width: number, keepEnd = false): string {
+export function shorten(text: string, size: number, width: number, preferred: number[] = []): string {
   const fits = (shown: string) => measure(shown, size) <= width + 0.5;
   if (fits(text)) return text;
 
-  const characters = Array.from(new Intl.Segmenter().segment(text), ({ segment }) => segment);
-  const keep = (count: number) => {
-    const tail = keepEnd ? Math.floor(count / 2) : 0;
-    return [...characters.slice(0, count - tail), "…", ...characters.slice(characters.length - tail)].join(
-      "",
-    );
+  const characters = charactersOf(text);
+  const kept = new Set<number>();
+  const show = (character: string, i: number) => {
+    const followsKept = i === 0 || kept.has(i - 1);
+    // Omitting a single character would save no room.
+    if (kept.has(i) || (followsKept && kept.has(i + 1))) return character;
+    return followsKept ? "…" : "";
   };
-  let count = 0;
-  while (count + 1 < characters.length && fits(keep(count + 1))) count++;
-  return keep(count);
+  let label = "…";
+  for (const position of [...preferred, ...characters.keys()]) {
+    kept.add(position);
+    const longer = characters.map(show).join("");
+    if (!fits(longer)) break;
+    label = longer;
+  }
+  return label;
 }
 
 /** Returns the first of `labels` that fits into `width`. */
