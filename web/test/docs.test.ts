@@ -74,6 +74,19 @@ test("guides rank above references, and those above internals", () => {
   expect(searchKinds("lease").map(({ url }) => url)).toEqual(kinds.toReversed());
 });
 
+test("a query's rare word counts for more than its common word in a heading", () => {
+  const sections = [
+    ...["a seed", "a flag", "a limit"].map((thing) => ({
+      url: thing,
+      heading: `Set ${thing}`,
+      text: "Set it.",
+    })),
+    { url: "login", heading: "Log in", text: "Send the password." },
+  ];
+  const searchSections = createSearch(sections.map((section) => ({ ...section, kind: "guide", page: "" })));
+  expect(searchSections("set a password")[0]?.url).toBe("login");
+});
+
 const searchSite = createSearch(
   JSON.parse(readFileSync(new URL("../dist/docs/search.json", import.meta.url), "utf8")),
 );
@@ -99,6 +112,23 @@ test.each([
 ])("on the site, one of the first three results for %j is %s", (query, url) => {
   const firstThree = searchSite(query).slice(0, 3);
   expect(firstThree.map((result) => result.url).join(" ")).toContain(url);
+});
+
+test.each([
+  ["what is raft", "docs/concepts.html#raft"],
+  ["What's etcd?", "docs/index.html"],
+  ["what is a leader", "docs/concepts.html#log-and-commit"],
+  ["what is a transaction", "docs/concepts.html#compare-and-swap"],
+  ["what is compaction", "docs/concepts.html#revision"],
+  ["list all keys", "docs/learn/tutorials.html#read-keys-by-prefix"],
+  ["how do I install it", "docs/install.html"],
+  ["store data in the browser", "docs/javascript/browser.html"],
+  ["set a password", "docs/serve/auth.html"],
+  ["make a key expire", "docs/serve/embed.html#let-keys-expire"],
+  ["how do I share a run", "docs/learn/playground.html#share"],
+  ["restore from a backup", "docs/serve/serve.html#back-up-and-restore"],
+])("on the site, the first result for %j is %s", (query, url) => {
+  expect(searchSite(query)[0]?.url).toContain(url);
 });
 
 test("a node that is added or removed is a member, but a single node isn't", () => {

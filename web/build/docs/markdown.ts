@@ -20,7 +20,7 @@ export function renderMarkdown(source: string, resolver: Resolver): Omit<DocsPag
       heading({ tokens, depth }) {
         const heading = plainText(tokens);
         const id = slugger.slug(heading);
-        sections.push({ id, depth, heading, text: "" });
+        sections.push({ id, depth, heading, text: "", emphasized: "" });
         const anchor =
           depth > 1 ? `<a class="anchor" href="#${id}" aria-label="Link to this section"></a>` : "";
         return `<h${depth} id="${id}">${this.parser.parseInline(tokens)}${anchor}</h${depth}>\n`;
@@ -53,8 +53,12 @@ export function renderMarkdown(source: string, resolver: Resolver): Omit<DocsPag
   for (const block of blocks) {
     html += marked.parser([block]);
     const section = sections.at(-1);
-    if (section && block.type !== "heading" && !isListOfPages(block))
-      section.text = `${section.text} ${plainText([block])}`.trim();
+    if (!section || block.type === "heading" || isListOfPages(block)) continue;
+
+    section.text = `${section.text} ${plainText([block])}`.trim();
+    marked.walkTokens([block], (token) => {
+      if (token.type === "strong" || token.type === "em") section.emphasized += `${plainText([token])} `;
+    });
   }
 
   const description = plainText(blocks.filter((block) => block.type === "paragraph").slice(0, 1));

@@ -123,16 +123,18 @@ function folderHtml(path: string, resolver: Resolver): string {
 
 function searchKindOf(path: string): SearchKind {
   if (/^docs\/(README|quickstart|concepts)\.md$/.test(path)) return "introduction";
+  if (/^docs\/teach\/(lecture|homework|grading)\.md$/.test(path)) return "teaching";
   if (/^(docs\/internals\/|CONTRIBUTING)/.test(path)) return "internals";
   return /^(docs\/reference\/|CHANGELOG|SECURITY)/.test(path) ? "reference" : "guide";
 }
 
 function sectionEntries({ url, title, sections }: DocsPage, kind: SearchKind): SearchEntry[] {
-  return sections.map(({ id, depth, heading, text }) => ({
+  return sections.map(({ id, depth, heading, text, emphasized }) => ({
     kind,
     url: depth > 1 ? `${url}#${id}` : url,
     page: title,
     heading,
     text,
+    ...(kind === "introduction" && { defines: emphasized }),
   }));
 }

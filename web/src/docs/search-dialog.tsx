@@ -10,10 +10,13 @@ const dialog = createRef<HTMLDialogElement>();
 const search = signal<Search | "unused" | "loading" | "failed">("unused");
 const query = signal("");
 const selected = signal(0);
+/** Whether Enter was pressed while the index was loading. Typing or reopening the dialog takes that back. */
+let isEnterPending = false;
 const results = computed(() => (typeof search.value === "function" ? search.value(query.value) : []));
 
 /** Opens the dialog. The index is downloaded the first time. */
 export async function openSearch(): Promise<void> {
+  isEnterPending = false;
   if (!dialog.current?.open) dialog.current?.showModal();
   dialog.current?.querySelector("input")?.select();
   if (search.value !== "unused" && search.value !== "failed") return;
@@ -27,23 +30,35 @@ export async function openSearch(): Promise<void> {
   } catch {
     search.value = "failed";
   }
+
+  if (isEnterPending) openSelected();
+}
+
+function openSelected(): void {
+  const result = results.value[selected.value];
+  if (!result || !dialog.current?.open) return;
+  closeSearch();
+  location.assign(urlOf(result));
 }
 
 const closeSearch = () => dialog.current?.close();
 const optionId = (position: number) => `search-result-${position}`;
-const selectedOption = () => document.getElementById(optionId(selected.value));
+const urlOf = ({ url }: Result) => new URL(url, siteRoot).href;
 
 function select(position: number): void {
   selected.value = position;
-  selectedOption()?.scrollIntoView({ block: "nearest" });
+  document.getElementById(optionId(position))?.scrollIntoView({ block: "nearest" });
 }
 
 function onKeyDown(event: KeyboardEvent): void {
+  if (event.isComposing) return;
+  if (event.key === "Enter" && search.value === "loading") isEnterPending = true;
+
   const count = results.value.length;
-  if (count === 0 || event.isComposing) return;
+  if (count === 0) return;
   if (event.key === "ArrowDown") select((selected.value + 1) % count);
   else if (event.key === "ArrowUp") select((selected.value + count - 1) % count);
-  else if (event.key === "Enter") selectedOption()?.click();
+  else if (event.key === "Enter") openSelected();
   else return;
   event.preventDefault();
 }
@@ -82,6 +97,7 @@ export function SearchDialog() {
           onKeyDown={onKeyDown}
           onInput={(event) => {
             query.value = event.currentTarget.value;
+            isEnterPending = false;
             select(0);
           }}
         />
@@ -100,7 +116,7 @@ export function SearchDialog() {
 }
 
 function Option({ result, position }: { result: Result; position: number }) {
-  const { url, page, heading, excerpt, pattern } = result;
+  const { page, heading, excerpt, pattern } = result;
   const marked = (text: string) =>
     text.split(pattern).map((part, i) => (i % 2 === 1 ? <mark key={i}>{part}</mark> : part));
   return (
@@ -108,7 +124,7 @@ function Option({ result, position }: { result: Result; position: number }) {
       id={optionId(position)}
       role="option"
       aria-selected={position === selected.value}
-      href={new URL(url, siteRoot).href}
+      href={urlOf(result)}
       onClick={closeSearch}
     >
       <b>{marked(heading)}</b> {page !== heading && <small>{page}</small>} <span>{marked(excerpt)}</span>

@@ -1,4 +1,4 @@
-import MiniSearch from "minisearch";
+import MiniSearch, { type SearchResult } from "minisearch";
 import type { SearchEntry, SearchKind } from "./types";
 
 /** A section that matches. `pattern` finds the matching words, and has one group. */
@@ -25,8 +25,8 @@ function tokenize(text: string): string[] {
 
 /** The words of a question that say nothing about its topic. */
 const stopWords = new Set(
-  `a about an and are as at be by can castaway did do does for from happen happens has have how i if in is it mean means me my not of on
-   or should that the there this to use using vs what when where which why will with work works you your`.split(
+  `a about all an and any are as at be by can castaway did do does for from happen happens has have how i if in is it mean means me my
+   not of on or should some that the there this to use using vs what when where which why will with work works you your`.split(
     /\s+/,
   ),
 );
@@ -49,13 +49,16 @@ const inEtcdTerms = (query: string) =>
 /** Drops an ending. Terms match as prefixes, so "expires" then finds "expire", "expired" and "expiry". */
 const stem = (term: string) => term.toLowerCase().replace(/(?<=\w{4})(ing|ed|es|e)$|(?<=\w\w[^s])s$/, "");
 
-/** A reader usually wants an explanation, not a table of options or a contributor's notes. */
+const asksForDefinition = (query: string) => /^\s*what(['’]s| is| are) /i.test(query);
+
+/** A reader usually wants an explanation, not a table of options or notes for teachers and contributors. */
 const kindWeights: Record<SearchKind, number> = {
   introduction: 1.5,
   guide: 1,
   lesson: 1,
   question: 1,
   reference: 0.6,
+  teaching: 0.6,
   bug: 0.5,
   internals: 0.25,
 };
@@ -63,34 +66,54 @@ const kindWeights: Record<SearchKind, number> = {
 /** The factor for a section that contains the whole query, word for word. */
 const phraseBoost = 3;
 
+/** The factor for the introduction, which includes the glossary, if the query asks for a definition. */
+const definitionBoost = 3;
+
 /** Indexes the sections of the documentation, the lessons, the questions and the known bugs. */
 export function createSearch(entries: SearchEntry[]): Search {
-  const index = new MiniSearch({ fields: ["page", "heading", "text"], tokenize, processTerm: stem });
+  const index = new MiniSearch({
+    fields: ["page", "heading", "defines", "text"],
+    tokenize,
+    processTerm: stem,
+  });
   index.addAll(entries.map((entry, id) => ({ ...entry, id })));
   const lowercaseTexts = entries.map(({ heading, text }) => `${heading} ${text}`.toLowerCase());
-  const matches = (term: string, fuzzy: number) =>
-    index.search(term, { prefix: true, fuzzy, tokenize: () => [term] }).length > 0;
+  const countSections = (term: string, fuzzy = 0) =>
+    index.search(term, { prefix: true, fuzzy, tokenize: () => [term] }).length;
   /** Returns how many typing errors a term must have: the fewest with which it is a word of the index. */
-  const minTypos = (term: string) => [0, 1, 2].find((n) => n < term.length / 2 && matches(term, n)) ?? 0;
+  const minTypos = (term: string) =>
+    [0, 1, 2].find((n) => n < term.length / 2 && countSections(term, n) > 0) ?? 0;
+  /** Returns a term's inverse document frequency, which is highest for the words that name a query's topic. */
+  const rarity = (term: string) => Math.log(1 + entries.length / (1 + countSections(term)));
 
   return (typed) => {
     const query = inEtcdTerms(typed);
     const phrase = query.trim().toLowerCase();
-    const isSingleWord = splitQuery(query).length === 1;
+    const weightOf = (id: number) => {
+      const { kind } = entries[id] as SearchEntry;
+      const mightDefine = kind === "introduction" && asksForDefinition(query);
+      const hasPhrase = lowercaseTexts[id]?.includes(phrase);
+      return kindWeights[kind] * (mightDefine ? definitionBoost : 1) * (hasPhrase ? phraseBoost : 1);
+    };
+
+    const words = splitQuery(query);
     const hits = index.search(query, {
       tokenize: splitQuery,
-      prefix: (term) => term.length > 3 || isSingleWord,
+      prefix: (term) => term.length > 3 || words.length === 1,
       fuzzy: minTypos,
       weights: { prefix: 0.15, fuzzy: 0.45 }, // so that CAS comes before "cases"
-      boost: { heading: 3, page: 1.5 },
-      boostDocument: (id) =>
-        kindWeights[(entries[id] as SearchEntry).kind] *
-        (lowercaseTexts[id]?.includes(phrase) ? phraseBoost : 1),
+      boost: { heading: 3, page: 1.5, defines: 3 },
+      boostDocument: weightOf,
     });
 
-    // Any word is enough for a match, but a section with all of them should beat one that repeats a single word.
+    // Any word is enough for a match, but a common word in a heading shouldn't make up for missing the topic. So the
+    // score is scaled by how much of the query a section covers, counting rare words for more.
+    const rarities = new Map(words.map(stem).map((term) => [term, rarity(term)]));
+    const coverage = ({ queryTerms }: SearchResult) =>
+      queryTerms.reduce((sum, term) => sum + (rarities.get(term) ?? 0), 0);
+    const rank = (hit: SearchResult) => hit.score * coverage(hit);
     return hits
-      .toSorted((a, b) => b.score * b.queryTerms.length - a.score * a.queryTerms.length)
+      .toSorted((a, b) => rank(b) - rank(a))
       .slice(0, maxResults)
       .map(({ id, terms }) => toResult(entries[id] as SearchEntry, terms, phrase));
   };

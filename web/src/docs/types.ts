@@ -17,6 +17,8 @@ export interface Section {
   depth: number;
   heading: string;
   text: string;
+  /** The words in bold or italics. */
+  emphasized: string;
 }
 
 /** A guide, or a source file or folder that a guide links to. */
@@ -27,7 +29,15 @@ export interface DocsPage extends Link {
 }
 
 /** What a search result belongs to. The index, the quickstart and the concepts are the introduction. */
-export type SearchKind = "introduction" | "guide" | "lesson" | "question" | "reference" | "bug" | "internals";
+export type SearchKind =
+  | "introduction"
+  | "guide"
+  | "lesson"
+  | "question"
+  | "reference"
+  | "teaching"
+  | "bug"
+  | "internals";
 
 /** A section, a lesson, a question or a known bug in search.json. `page` is the title of its page, or says what it is. */
 export interface SearchEntry {
@@ -36,4 +46,6 @@ export interface SearchEntry {
   page: string;
   heading: string;
   text: string;
+  /** The terms that a section of the introduction defines. */
+  defines?: string;
 }
