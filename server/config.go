@@ -1,15 +1,11 @@
 package server
 
 import (
-	"cmp"
 	"log/slog"
-	"math"
-	"path/filepath"
-	"runtime"
 	"time"
 
 	"github.com/castaway-kv/castaway/kv"
-	"github.com/castaway-kv/castaway/kv/machine"
+	"github.com/castaway-kv/castaway/server/standalone"
 )
 
 // Config configures a Node, including its data directory and its limits on client requests.
@@ -44,39 +40,6 @@ type Config struct {
 	Log *slog.Logger
 	// OnSync, if not nil, is called with the duration of each log sync.
 	OnSync func(seconds float64)
-
-	// snapshotBytes lets tests override how many bytes the WAL must grow by before the next snapshot.
-	snapshotBytes int64
-	// syncMarkerDelay lets tests override how soon after a write the WAL's synced position is saved to synced.json.
-	syncMarkerDelay time.Duration
-	// etcdSchedule keeps all history that etcd would keep with the same Compaction, unless space is short. Otherwise,
-	// the history beyond a Compaction's guarantee is limited by its size. It also makes the zero Compaction keep
-	// everything. See frontend.UseEtcdSchedule.
-	etcdSchedule bool
-	// wasm is set in WebAssembly, and by tests of what differs there: see addLaterRecords and liveGrowth.
-	wasm bool
-	// open lets tests replace the function that opens the data directory.
-	open func(dir string) (storage, error)
-}
-
-// withDefaults returns c with the defaults in place of zero values.
-func (c Config) withDefaults() Config {
-	c.ElectionTimeout = cmp.Or(c.ElectionTimeout, time.Second)
-	c.RequestTimeout = cmp.Or(c.RequestTimeout, 7*time.Second)
-	c.Limits.Quota = cmp.Or(c.Limits.Quota, machine.DefaultQuota)
-	c.Log = cmp.Or(c.Log, slog.New(slog.DiscardHandler))
-	c.snapshotBytes = cmp.Or(c.snapshotBytes, minSnapshotLogBytes)
-	c.syncMarkerDelay = cmp.Or(c.syncMarkerDelay, syncMarkerDelay)
-	c.wasm = c.wasm || runtime.GOARCH == "wasm"
-	return c
-}
-
-// resolveDir makes Dir absolute, so that a later os.Chdir does not move it.
-func (c *Config) resolveDir() (err error) {
-	if c.Dir != "" && runtime.GOOS != "js" { // the host resolves it, and may have other rules, as on Windows
-		c.Dir, err = filepath.Abs(c.Dir)
-	}
-	return err
 }
 
 // Limits restricts client requests. Zero fields mean etcd's defaults.
@@ -86,6 +49,37 @@ type Limits struct {
 	Quota int64
 }
 
-// unlimited disables the limits on request size and transaction length, so that logged requests can always be
-// replayed.
-var unlimited = kv.Limits{TxnOps: math.MaxInt, RequestBytes: math.MaxInt}
+// Compaction says how much history a node keeps. Current values always stay, however old they are. Set one field at
+// most. The data directory remembers the setting, and the zero value selects whatever it remembers, or else Recent.
+// Unless it's a server that was given a retention, a node discards nothing until it has been written to.
+//
+// History that no field guarantees is optional, and is limited by its size: when it exceeds both 8 MiB and twice the
+// size of the current values, it is cut to half of that.
+//
+// Two kinds of readers can hold back 128 MiB more: a watch that lags, and a loop that reads a range in pages, with a
+// Limit and a fixed Revision. Such a loop may rewrite or delete the keys as it goes, and take five minutes per page.
+// It has only five seconds for the last page, and for a first page without a Revision.
+//
+// The node compacts as it is written to, and a second after the last write, so short-lived programs need no other
+// setting. Optional history gives way when the quota or the disk runs short, and the node then disarms the alarm
+// NOSPACE.
+type Compaction struct {
+	// Age keeps at least the history of that time, as etcd's --auto-compaction-mode=periodic does. The node notes the
+	// time ten times per Age, or per hour, so it may have to keep that much more.
+	Age time.Duration
+	// Revisions keeps at least that many revisions, as etcd's --auto-compaction-mode=revision does.
+	Revisions int64
+	// KeepAll leaves compactions and the alarm NOSPACE to the program, as etcd does by default.
+	KeepAll bool
+	// Recent keeps only optional history. Use it to return a directory to the default.
+	Recent bool
+}
+
+func (c *Config) convert() standalone.Config {
+	return standalone.Config{
+		Dir: c.Dir, NoSync: c.NoSync, AllowUnlocked: c.AllowUnlocked, Ballast: c.Ballast,
+		ElectionTimeout: c.ElectionTimeout, KeepDeadlines: c.KeepDeadlines, RequestTimeout: c.RequestTimeout,
+		Limits: standalone.Limits(c.Limits), Compaction: standalone.Compaction(c.Compaction),
+		Log: c.Log, OnSync: c.OnSync,
+	}
+}

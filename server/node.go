@@ -1,120 +1,19 @@
 package server
 
 import (
-	"cmp"
 	"context"
-	"errors"
-	"math"
-	"math/rand/v2"
-	"runtime"
-	"sync"
-	"sync/atomic"
-	"time"
+	"io"
+	"iter"
 
 	"github.com/castaway-kv/castaway/kv"
-	"github.com/castaway-kv/castaway/kv/lease"
-	"github.com/castaway-kv/castaway/kv/machine"
-	"github.com/castaway-kv/castaway/kv/mvcc"
-	"github.com/castaway-kv/castaway/raft"
-	"github.com/castaway-kv/castaway/replica"
-	"github.com/castaway-kv/castaway/replica/wal"
-	"github.com/castaway-kv/castaway/server/frontend"
-	"github.com/castaway-kv/castaway/server/internal/files"
-	"github.com/castaway-kv/castaway/server/internal/throttle"
+	"github.com/castaway-kv/castaway/kv/watch"
+	"github.com/castaway-kv/castaway/server/standalone"
 )
-
-// ErrStopped is returned when the node has stopped. A request that it was working on may have taken effect.
-var ErrStopped = errors.New("etcdserver: server stopped")
-
-var (
-	// ErrLocked is returned when another node, in this process or in another, has opened the directory.
-	ErrLocked = files.ErrLocked
-	// ErrNoLock is returned when the host can't lock the directory. See Config.AllowUnlocked.
-	ErrNoLock = files.ErrNoLock
-	// ErrUnknownVersion is returned for a directory or an export in a format that this version of Castaway doesn't
-	// know, usually because a newer version wrote it. The data is left untouched.
-	ErrUnknownVersion = mvcc.ErrUnknownVersion
-)
-
-// memberID is the Raft ID of the only member. Clients see Identity.Member instead.
-const memberID raft.ID = 1
 
 // Node is a cluster of one member. Its methods can be called from several goroutines.
-type Node struct {
-	config    Config
-	identity  Identity
-	storage   storage
-	startTime time.Time
+type Node standalone.Node
 
-	// mu guards the replica and this group of fields. It is held for one step at a time, never during I/O.
-	mu      sync.Mutex
-	replica *replica.Replica
-	// waiting holds the requests that wait for a later step, by their ID (ticket). ahead is the sum of their loads.
-	waiting    map[uint64]waiter
-	ahead      load
-	lastTicket uint64
-	// costlyTicket is the ticket of the last write that visits many keys.
-	costlyTicket uint64
-	streams      map[uint64]*nodeStream
-	lastStream   uint64
-	holds        holdTable
-	// unwritten holds the WAL records to write with the next sync.
-	unwritten []wal.Encoded
-	// clock is the replica's time at the last step: the time since startTime, less the time that the node was stalled.
-	clock, stalled time.Duration
-	// wallElapsed is how far the wall clock has moved forward between startTime and its last reading, lastWall.
-	wallElapsed time.Duration
-	lastWall    time.Time
-	// expiryIndex is the end of the log after the last step in which a lease has expired.
-	expiryIndex raft.Index
-	// timer fires at wakeAt, which is no later than the replica's next deadline.
-	timer  *time.Timer
-	wakeAt time.Duration
-	// logBytes counts the WAL bytes since the last snapshot began, and unsyncedBytes those that are not synced yet.
-	logBytes, unsyncedBytes int64
-	snapshot                snapshotState
-	// progress, unless it is nil, is closed when a caller of lockWhen may be able to continue.
-	progress chan struct{}
-
-	// freeBytes is the free space on the disk when it was last measured. measuring keeps an older measurement from
-	// replacing a newer one.
-	freeBytes atomic.Int64
-	measuring sync.Mutex
-	// idleTimers holds stopped timers for the timeouts of requests. A new one for each put would be a fifth of its
-	// garbage.
-	idleTimers sync.Pool
-	// longReads holds a token for each long read that is running. Its capacity leaves a CPU for other requests.
-	longReads chan struct{}
-	// storageBusySince is when the storage goroutine began its current job, as time since startTime, or 0 if it is
-	// idle.
-	storageBusySince atomic.Int64
-
-	interceptor atomic.Pointer[frontend.Interceptor]
-	compactor   compactor
-	ages        ageTable
-	updates     turns
-
-	jobs chan []wal.Encoded
-	// lastSynced is the marker for the last synced WAL record. lastMarked is the value of lastSynced that was last
-	// saved to synced.json. Only the storage goroutine may access them.
-	lastSynced, lastMarked files.Marker
-	// isCompactionUnsaved is set while the directory has yet to remember config.Compaction. After Open, only the
-	// storage goroutine may access it.
-	isCompactionUnsaved bool
-	// hasAppendedWrite is set by the storage goroutine once the log contains a client's write.
-	hasAppendedWrite bool
-
-	workers sync.WaitGroup
-	status  atomic.Pointer[Status]
-	// ready is closed once the node can serve clients: it has become leader and applied its recovered log.
-	ready chan struct{}
-
-	// stopped is closed when the node stops.
-	stopped chan struct{}
-	stop    sync.Once
-	// err is the failure that stopped the node, or nil after a clean shutdown.
-	err error
-}
+func (n *Node) inner() *standalone.Node { return (*standalone.Node)(n) }
 
 // Open starts a node and returns when it can serve. Close it to release its directory. It returns ErrLocked,
 // ErrNoLock, ErrUnknownVersion, a *DamagedError, or an error of the file system. It also refuses a directory in which
@@ -122,225 +21,106 @@ type Node struct {
 //
 // Once it is written to, the node discards old history unless its directory is set to keep it; see [Compaction].
 func Open(config Config) (*Node, error) {
-	if err := cmp.Or(config.Compaction.validate(), config.resolveDir()); err != nil {
-		return nil, err
-	}
-
-	n := &Node{
-		config:    config.withDefaults(),
-		startTime: time.Now(),
-		lastWall:  time.Now(),
-		waiting:   map[uint64]waiter{},
-		streams:   map[uint64]*nodeStream{},
-		holds:     holdTable{},
-		jobs:      make(chan []wal.Encoded, 1),
-		longReads: make(chan struct{}, max(1, runtime.GOMAXPROCS(0)-1)),
-		ready:     make(chan struct{}),
-		stopped:   make(chan struct{}),
-	}
-	n.compactor = compactor{
-		log: throttle.New(n.config.Log), idleCheck: make(chan struct{}, 1), busy: make(chan struct{}, 1),
-	}
-
-	logFiles, err := n.open()
-	if err != nil {
-		if n.storage != nil {
-			_ = n.storage.Close() // report the first error
-		}
-		return nil, err
-	}
-
-	n.chooseCompaction()
-
-	n.timer = time.NewTimer(maxSleep)
-	n.wakeAt = maxSleep
-	n.workers.Go(n.runStorage)
-	n.workers.Go(n.runTimer)
-
-	if err := cmp.Or(n.campaign(), n.mergeLogFiles(logFiles)); err != nil {
-		_ = n.Close() // report the first error
-		return nil, err
-	}
-
-	n.startCompactionTimers()
-	for _, a := range n.Status().Alarms {
-		if a.Alarm == kv.NoSpace && !n.config.Compaction.KeepAll { // the first write that fits disarms it
-			continue
-		}
-		n.config.Log.Warn("an alarm is still raised: writes fail until etcdctl alarm disarm", "alarm", a.Alarm.String())
-	}
-	return n, nil
+	n, err := standalone.Open(config.convert())
+	return (*Node)(n), err
 }
 
-// open recovers the node's state from its WAL and snapshot, and truncates a torn WAL tail if there is one. It returns
-// the number of WAL files.
-func (n *Node) open() (logFiles int, err error) {
-	if n.storage, err = n.openStorage(); err != nil {
-		return 0, err
-	}
-
-	var report replica.OpenReport
-	isNew := false
-	if err := n.storage.Load(func(log files.Log) (err error) {
-		logFiles = len(log.Files)
-		if n.config.Dir != "" {
-			if n.identity, err = checkSmallFiles(n.config.Dir, &log); err != nil {
-				return err
-			}
-		}
-		if isNew = n.identity == (Identity{}); isNew {
-			n.identity = newIdentity()
-		}
-
-		report, err = n.openReplica(log)
-		return err
-	}); err != nil {
-		return 0, err
-	}
-
-	if err := n.removeLeftovers(report); err != nil || !isNew {
-		return logFiles, err
-	}
-	return 0, writeSmallFiles(n.storage, n.identity)
+// Do executes a request and waits for its response. It returns the errors of package kv, [ErrStopped], or the context's
+// error. Test for them with errors.Is, because Do adds the limit to an error that reports one.
+//
+// After ErrStopped, the context's error, kv.ErrTimeout or kv.ErrResponseLost, the request may have taken effect or may
+// still do so. [MayHaveApplied] tests for these errors.
+//
+// Unlike etcd, Do refuses a comparison whose operand would be ignored, with [ErrInvalidCompare].
+//
+// Long reads run on the caller's goroutine, and don't delay other requests.
+func (n *Node) Do(ctx context.Context, request kv.Request) (kv.Response, error) {
+	return n.inner().Do(ctx, request)
 }
 
-// openReplica recovers the replica from its log, without changing any file.
-func (n *Node) openReplica(log files.Log) (replica.OpenReport, error) {
-	r, report, err := recoverReplica(n.replicaConfig(), log, n.storage)
-	if err != nil {
-		return report, asDamagedError(n.config.Dir, log, err)
-	}
-	if err := findDamage(n.config.Dir, log, report); err != nil {
-		return report, err
-	}
-	// The replica would skip an entry that it can't decode, and so lose a write.
-	for _, e := range r.Node().Base().Entries {
-		if _, err := decodeEntry(n.config.Dir, &e); err != nil {
-			return report, err
-		}
-	}
+// WithFullAccess returns a context for the process's own requests, which may do everything even if authentication is
+// enabled.
+func WithFullAccess(ctx context.Context) context.Context { return standalone.WithFullAccess(ctx) }
 
-	n.replica = r
-	n.logBytes = log.Size()
-	n.snapshot.noteStore(r.Store())
-	n.snapshot.size = int64(r.Node().Snapshot().Size)
-	n.freeBytes.Store(math.MaxInt64) // until the first sync
-	return report, nil
+// Update atomically replaces the value of a key with the result of change, and returns the revision of the write.
+// change receives the current value, and whether the key exists. The key keeps its lease, and a key that Update
+// creates has none unless you pass [WithLease].
+//
+// Update writes with a compare-and-swap on the key's mod revision. If another writer came first, it calls change again
+// with the new value, so change must have no side effects. An error from change ends Update without a write.
+//
+// Updates of one key take turns, so that they don't conflict with each other. A call of change that takes more than a
+// second, or up to 16 in a retry, lets the next one begin. If change itself writes the key on every call, Update
+// repeats it until ctx ends.
+//
+// Update never retries after an error. If [MayHaveApplied] holds for it, the outcome is unknown, and a retry could
+// apply the change twice.
+func (n *Node) Update(
+	ctx context.Context, key string, change func(value string, exists bool) (string, error), options ...UpdateOption,
+) (revision kv.Revision, err error) {
+	var lease kv.LeaseID
+	for _, option := range options {
+		lease = option.lease
+	}
+	return n.inner().Update(ctx, key, lease, change)
 }
 
-// removeLeftovers removes the torn tail and the obsolete files that a crash may have left.
-func (n *Node) removeLeftovers(report replica.OpenReport) error {
-	if report.Torn {
-		if err := n.storage.Truncate(report.End); err != nil {
-			return err
-		}
-	}
+// UpdateOption is an option of [Node.Update].
+type UpdateOption struct{ lease kv.LeaseID }
 
-	// A crash may have interrupted trim. The checksums begin just before the newest checkpoint.
-	if err := n.tolerateRefusal(n.storage.Trim(report.CRCs.First() + 1)); err != nil {
-		return err
-	}
-	n.snapshot.trimmed = n.replica.Node().Snapshot().Last.Index
-	// A crash can leave a snapshot that the log does not refer to. If it was being imported, a repair must not use it.
-	return removeSnapshotsUpTo(n.storage, report.Last, n.snapshotNames()...)
+// WithLease attaches the key to a lease if [Node.Update] creates it. If that lease does not exist then, Update returns
+// kv.ErrLeaseNotFound. A key that exists keeps its own lease, or stays without one.
+func WithLease(id kv.LeaseID) UpdateOption { return UpdateOption{id} }
+
+// Event is a change that [Node.Watch] yields.
+type Event struct {
+	kv.Event
+	// EndsRevision is set in the last event that the watch yields for its revision. A transaction, the deletion of a
+	// range and the end of a lease each change several keys in one revision. So only after such an event is a copy of
+	// the keys consistent, and only then can a new watch resume at KV.ModRevision + 1.
+	EndsRevision bool
 }
 
-// mergeLogFiles replaces the log by a snapshot if it has more files than the size of the data explains. Each start adds
-// one, so otherwise starts would get ever slower.
-func (n *Node) mergeLogFiles(logFiles int) error {
-	maxFiles := 0
-	// The allowance of 8 files keeps a small store from taking a snapshot at every start.
-	n.locked(func() { maxFiles = 8 + int((n.logBytes+n.snapshot.size)/files.SegmentSize) })
-	if logFiles <= maxFiles {
-		return nil
+// Watch returns the changes of the keys in r.Span, in the order of their revisions. They begin at r.Start, or else
+// after this call, even if the loop starts later. The loop may be slow, and may use the node. While it runs, the node
+// holds back history for it; see [Compaction]. If it falls too far behind, writes wait up to a second for it.
+//
+// Unless the loop stops first, it ends with one error: that of ctx, [ErrStopped], the reason why the watch was refused,
+// or kv.ErrCompacted if its next revision has been discarded. After kv.ErrCompacted, read the keys again, and watch
+// from the revision after that read. r.ID, r.Fragment and r.ProgressNotify have no effect.
+//
+// If authentication is enabled and ctx isn't from [WithFullAccess], the error wraps auth.ErrUserEmpty. This also
+// applies to a watch that started before authentication was enabled.
+//
+// The error always comes between two revisions: if ctx ends or the node stops within one, the loop first gets the rest
+// of its events.
+func (n *Node) Watch(ctx context.Context, r watch.CreateRequest) iter.Seq2[Event, error] {
+	events := n.inner().Watch(ctx, r) // this fixes the first revision, so it can't wait for the loop
+	return func(yield func(Event, error) bool) {
+		events(func(e standalone.Event, err error) bool { return yield(Event(e), err) })
 	}
-
-	if err := n.Defragment(context.Background()); errors.Is(err, ErrStopped) {
-		return n.err
-	}
-	return nil // without space or time for a snapshot, the node can still serve
 }
 
-// openStorage opens the data directory. If none is configured, it returns a storage that discards all writes.
-func (n *Node) openStorage() (storage, error) {
-	switch {
-	case n.config.open != nil:
-		return n.config.open(n.config.Dir)
-	case n.config.Dir == "":
-		return nopStorage{}, nil
-	}
+// Export writes the keys, their history, the leases and the users at one revision, for Import and castaway restore.
+// Unlike a snapshot in etcd's format, this also works in WebAssembly. With authentication, the caller must be root.
+func (n *Node) Export(ctx context.Context, w io.Writer) error { return n.inner().Export(ctx, w) }
 
-	options := files.Options{AllowUnlocked: n.config.AllowUnlocked, Ballast: n.config.Ballast}
-	dir, err := files.OpenWith(n.config.Dir, options)
-	if err != nil {
-		return nil, err // a nil *files.Dir is not a nil storage
-	}
-	return dir, nil
-}
+// Import fills a new store from the output of [Node.Export]. The import is atomic, and other writes wait for it. Leases
+// continue as they would after a restart. If authentication is enabled in the export, the caller must be root there, or
+// use [WithFullAccess].
+//
+// Import fails if the data exceeds the quota. It can also return ErrNotNew, ErrRevisionTooHigh, kv.ErrNoSpace,
+// ErrUnknownVersion, mvcc.ErrDamaged, or an error from reading r. If the disk fails or times out, the node stops. After
+// a restart, the store then has either all of the imported data or none of it.
+func (n *Node) Import(ctx context.Context, r io.Reader) error { return n.inner().Import(ctx, r) }
 
-// newLeaseID returns an odd ID with 47 random bits. A client that outlives the node's data, or talks to a copy of it,
-// must not hit on another client's lease, so the ID can't be derived from anything in the directory.
-func newLeaseID() kv.LeaseID { return frontend.LeaseIDPrefix<<48 | rand.N[kv.LeaseID](1<<48) | 1 }
-
-// replicaConfig returns the configuration for running the node as a single-member Raft cluster.
-func (n *Node) replicaConfig() replica.Config {
-	c := replica.DefaultConfig(memberID, memberID)
-	c.FirstStart = true    // findDamage notices a log that is missing
-	c.SnapshotEvery = 0    // the node triggers snapshots itself
-	c.Raft.KeepEntries = 0 // there are no followers that need them
-	c.DeferReads = true    // Do finishes them; during replay nobody does
-	c.Standalone = true
-	c.NewLeaseID = newLeaseID
-	c.LogSeed = n.identity.checksum()
-
-	c.Machine = machine.DefaultConfig(n.identity.Member)
-	c.Machine.Lease.MinTTL = lease.MinTTL(n.config.ElectionTimeout)
-	c.Machine.Quota = -1
-	c.Machine.Limits = unlimited // see Config.Limits
-	return c
-}
-
-// campaign makes the node the leader of its single-member cluster, waits until it has applied its log, and resumes
-// its leases.
-func (n *Node) campaign() error {
-	n.locked(func() { n.step(replica.Campaign{}) })
-	select {
-	case <-n.ready:
-		if err := n.resumeLeases(); !errors.Is(err, ErrStopped) {
-			return err
-		}
-	case <-n.stopped:
-	}
-	return n.err
-}
-
-// Identity returns the node's cluster and member IDs.
-func (n *Node) Identity() Identity { return n.identity }
+// Defragment frees the disk space of deleted and compacted data: it writes a snapshot, and deletes the older one and
+// the log. It returns kv.ErrNoSpace if the snapshot does not fit on the disk, and otherwise the errors of Do.
+func (n *Node) Defragment(ctx context.Context) error { return n.inner().Defragment(ctx) }
 
 // Stopped returns a channel that is closed when the node stops, after Close or a disk error.
-func (n *Node) Stopped() <-chan struct{} { return n.stopped }
-
-// fail stops the node with err as the cause, or nil for a clean shutdown. Only the first call has an effect.
-func (n *Node) fail(err error) {
-	n.stop.Do(func() {
-		n.err = err
-		close(n.stopped)
-	})
-}
+func (n *Node) Stopped() <-chan struct{} { return n.inner().Stopped() }
 
 // Close stops the node and releases its directory. Acknowledged writes are already on disk, but it waits until old
 // files are deleted. It returns the first error since Open. As with a file, a second call may return an error too.
-func (n *Node) Close() error {
-	n.mu.Lock() // no step starts a worker after this
-	n.fail(nil)
-	n.mu.Unlock()
-	n.workers.Wait()
-	n.compactor.wait()
-	n.compactor.log.Flush()
-
-	err := n.err
-	if err == nil {
-		err = n.updateSyncMarker()
-	}
-	return cmp.Or(err, n.storage.Close())
-}
+func (n *Node) Close() error { return n.inner().Close() }

@@ -12,7 +12,7 @@ import (
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/server"
-	"github.com/castaway-kv/castaway/server/frontend"
+	"github.com/castaway-kv/castaway/server/standalone"
 )
 
 // updateFixture is a node in memory, for tests of Update on the key "k".
@@ -47,7 +47,7 @@ func (f updateFixture) get() kv.KeyValue {
 
 // afterTxn calls hook after each transaction, whose response is lost if that returns an error.
 func (f updateFixture) afterTxn(hook func() error) {
-	frontend.Of(f.Node).Intercept(func(_ context.Context, r kv.Request, do func() (kv.Response, error)) (kv.Response, error) {
+	(*standalone.Node)(f.Node).Intercept(func(_ context.Context, r kv.Request, do func() (kv.Response, error)) (kv.Response, error) {
 		response, err := do()
 		if _, isTxn := r.(kv.TxnRequest); isTxn {
 			if err := hook(); err != nil {

@@ -21,7 +21,7 @@ import (
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/watch"
-	"github.com/castaway-kv/castaway/server/frontend"
+	"github.com/castaway-kv/castaway/server/backend"
 	"github.com/castaway-kv/castaway/server/internal/coordination"
 )
 
@@ -200,7 +200,7 @@ func TestWatchersAreReserved(t *testing.T) {
 
 		// An unknown client takes all watchers up to the reserve, with keys that share their memory.
 		const keyBytes, weight = 256 * 999, 1000
-		unknown := frontend.Of(f.node).Watch(f.ctx)
+		unknown := backend.Of(f.node).Watch(f.ctx)
 		long := watch.CreateRequest{Span: kv.Span{Key: strings.Repeat("k", keyBytes)}}
 		defer unknown.Close()
 		for range watch.DefaultMaxWatchers * 9 / 10 / weight {

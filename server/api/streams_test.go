@@ -18,8 +18,8 @@ import (
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
 	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/server/backend"
 	"github.com/castaway-kv/castaway/server/etcddb"
-	"github.com/castaway-kv/castaway/server/frontend"
 )
 
 // watch opens a stream and requests one watcher.
@@ -143,6 +143,6 @@ func TestSnapshot(t *testing.T) {
 		}
 		path := filepath.Join(f.t.TempDir(), "snapshot.db")
 		f.noError(os.WriteFile(path, data, 0o600))
-		f.expect("hash", must(etcddb.Load(path, etcddb.Options{})).Hash(), must(frontend.Of(f.node).State(f.ctx)).Hash())
+		f.expect("hash", must(etcddb.Load(path, etcddb.Options{})).Hash(), must(backend.Of(f.node).State(f.ctx)).Hash())
 	})
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/castaway-kv/castaway/kv/machine"
 	"github.com/castaway-kv/castaway/server"
 	"github.com/castaway-kv/castaway/server/frontend"
+	"github.com/castaway-kv/castaway/server/standalone"
 )
 
 // Backend is the cluster member on which the handlers execute requests. It authorizes each request and watcher for the
@@ -29,13 +30,14 @@ type Backend interface {
 }
 
 // Of returns the backend of a real node.
-func Of(n *server.Node) Backend { return node{frontend.Of(n), n} }
+func Of(n *server.Node) Backend { return node{(*standalone.Node)(n)} }
 
-type node struct {
-	frontend.Node
-	public *server.Node
+type node struct{ *standalone.Node }
+
+func (n node) Do(ctx context.Context, request kv.Request) (kv.Response, error) {
+	return n.Execute(ctx, request)
 }
 
-func (n node) Defragment(ctx context.Context) error { return n.public.Defragment(ctx) }
-func (n node) Status() server.Status                { return n.public.Status() }
-func (n node) Identity() server.Identity            { return n.public.Identity() }
+func (n node) Watch(ctx context.Context) frontend.WatchStream { return n.OpenStream(ctx) }
+func (n node) Status() server.Status                          { return server.Status(n.Node.Status()) }
+func (n node) Identity() server.Identity                      { return server.Identity(n.Node.Identity()) }

@@ -11,7 +11,7 @@ import (
 	"github.com/castaway-kv/castaway/server"
 	"github.com/castaway-kv/castaway/server/api"
 	"github.com/castaway-kv/castaway/server/authconfig"
-	"github.com/castaway-kv/castaway/server/frontend"
+	"github.com/castaway-kv/castaway/server/standalone"
 )
 
 // Config configures a Server. The zero value keeps its data in memory and opens no port. Comments and error messages
@@ -144,12 +144,12 @@ func (c *Config) requestTimeout() time.Duration {
 }
 
 // nodeConfig returns the settings of the node. onSync is called with the duration of each disk sync.
-func (c *Config) nodeConfig(onSync func(seconds float64)) server.Config {
-	node := server.Config{
-		Dir: c.Dir, NoSync: c.NoSync || c.Dir == "", Ballast: true, Limits: c.Limits, OnSync: onSync,
-		ElectionTimeout: c.ElectionTimeout, RequestTimeout: c.requestTimeout(), Log: c.Log, Compaction: c.Compaction,
+func (c *Config) nodeConfig(onSync func(seconds float64)) standalone.Config {
+	node := standalone.Config{
+		Dir: c.Dir, NoSync: c.NoSync || c.Dir == "", Ballast: true, Limits: standalone.Limits(c.Limits), OnSync: onSync,
+		ElectionTimeout: c.ElectionTimeout, RequestTimeout: c.requestTimeout(), Log: c.Log,
+		Compaction: standalone.Compaction(c.Compaction), EtcdSchedule: true,
 	}
-	frontend.UseEtcdSchedule(&node)
 	if c.V2 {
 		node.ElectionTimeout = time.Second / 2 // lowers the minimum lease TTL to one second, which v2 TTLs need
 	}

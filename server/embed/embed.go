@@ -20,10 +20,10 @@ import (
 	"github.com/castaway-kv/castaway/server/authconfig"
 	"github.com/castaway-kv/castaway/server/backend"
 	"github.com/castaway-kv/castaway/server/extras"
-	"github.com/castaway-kv/castaway/server/frontend"
 	"github.com/castaway-kv/castaway/server/internal/apiv2"
 	"github.com/castaway-kv/castaway/server/internal/files"
 	"github.com/castaway-kv/castaway/server/internal/metrics"
+	"github.com/castaway-kv/castaway/server/standalone"
 )
 
 // Server is a running node with etcd's API. Its methods can be called from several goroutines.
@@ -35,7 +35,7 @@ type Server struct {
 
 	// The parts of the server, in the order in which they start. After a failed start, the later ones are nil.
 	clientListeners, httpListeners, metricsListeners []listener
-	node                                             *server.Node
+	node                                             *standalone.Node
 	recorder                                         *recorder
 	api                                              *api.Server
 	client                                           *inProcessClient
@@ -119,7 +119,7 @@ func (s *Server) start() (err error) {
 	c.TLS.warnAboutPlaintext(slices.Concat(s.clientListeners, s.httpListeners), c.Log)
 
 	syncs := metrics.NewSyncHistogram()
-	if s.node, err = server.Open(c.nodeConfig(syncs.Observe)); err != nil {
+	if s.node, err = standalone.Open(c.nodeConfig(syncs.Observe)); err != nil {
 		return err
 	}
 	if err := s.startRecorder(); err != nil {
@@ -127,11 +127,11 @@ func (s *Server) start() (err error) {
 	}
 
 	s.completeURLs()
-	member := backend.Of(s.node)
+	member := backend.Of(s.Node())
 	apiConfig := c.apiConfig()
 	extras.AddWithCollectors(&apiConfig, member, syncs)
 	apiConfig.Authenticator = authenticator
-	apiConfig.ScratchDir = frontend.Of(s.node).ScratchDir
+	apiConfig.ScratchDir = s.node.ScratchDir
 	if c.V2 {
 		apiConfig.V2 = s.startV2()
 	}
@@ -202,13 +202,13 @@ func (s *Server) startRecorder() (err error) {
 		return nil
 	}
 
-	s.recorder, err = newRecorder(s.node, c.Record, func(err error) {
+	s.recorder, err = newRecorder(s.Node(), c.Record, func(err error) {
 		c.Log.Error("requests are no longer recorded: the history ends here", "file", c.Record, "error", err)
 	})
 	if err != nil {
 		return fmt.Errorf("--record: %w", err)
 	}
-	frontend.Of(s.node).Intercept(s.recorder.intercept)
+	s.node.Intercept(s.recorder.intercept)
 	return nil
 }
 
@@ -220,7 +220,7 @@ func (s *Server) startV2() *apiv2.Handler {
 			"set --auto-compaction-retention")
 	}
 
-	h := apiv2.New(backend.Of(s.node), c.Name, c.AdvertiseURLs, c.PeerURLs)
+	h := apiv2.New(backend.Of(s.Node()), c.Name, c.AdvertiseURLs, c.PeerURLs)
 	s.workers.Go(func() { h.Run(s.running) })
 	return h
 }
@@ -247,7 +247,7 @@ const inProcessURL = "http://in-process"
 
 // Node returns the underlying node, which executes the requests of package kv without gRPC. While authentication is
 // enabled, such requests need a context from [server.WithFullAccess]. Close the server, not the node.
-func (s *Server) Node() *server.Node { return s.node }
+func (s *Server) Node() *server.Node { return (*server.Node)(s.node) }
 
 // ClientURLs returns Config.ClientURLs, with the ports that were bound.
 func (s *Server) ClientURLs() []string { return boundURLs(s.clientListeners) }

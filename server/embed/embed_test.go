@@ -27,8 +27,8 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/watch"
 	"github.com/castaway-kv/castaway/server"
+	"github.com/castaway-kv/castaway/server/backend"
 	"github.com/castaway-kv/castaway/server/embed"
-	"github.com/castaway-kv/castaway/server/frontend"
 )
 
 const freePort = "http://127.0.0.1:0"
@@ -118,7 +118,7 @@ func TestCloseEndsEverything(t *testing.T) {
 		session, err := concurrency.NewSession(client, concurrency.WithTTL(3600))
 		check(t, err)
 
-		direct := frontend.Of(s.Node()).Watch(t.Context())
+		direct := backend.Of(s.Node()).Watch(t.Context())
 		direct.Create(watch.CreateRequest{Span: kv.Span{Key: "k"}})
 		<-direct.Responses()
 		var connections []io.ReadCloser

@@ -28,7 +28,7 @@ func Caller(ctx context.Context) auth.Caller {
 // clientIDKey is the context key of WithClientID.
 type clientIDKey struct{}
 
-// WithClientID returns a context that marks requests as coming from the client id. A [Node] uses the ID to keep one
+// WithClientID returns a context that marks requests as coming from the client id. A node uses the ID to keep one
 // client from using up all watchers; see watch.Config.MaxWatchers.
 func WithClientID(ctx context.Context, id watch.ClientID) context.Context {
 	return context.WithValue(ctx, clientIDKey{}, id)

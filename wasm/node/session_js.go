@@ -9,8 +9,7 @@ import (
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/replica"
-	"github.com/castaway-kv/castaway/server"
-	"github.com/castaway-kv/castaway/server/frontend"
+	"github.com/castaway-kv/castaway/server/standalone"
 	"github.com/castaway-kv/castaway/wasm/internal/nodewire"
 )
 
@@ -34,7 +33,7 @@ type options struct {
 // session serves calls on a node.
 type session struct {
 	options
-	node *server.Node
+	node *standalone.Node
 	send func(id uint32, r nodewire.Reply)
 	// Reads and keep-alives have their own pool, so that they never queue behind writes.
 	reads, writes pool
@@ -50,9 +49,9 @@ type session struct {
 // open opens the node. If that fails, it sends the error and returns nil.
 func open(o options, send func(uint32, nodewire.Reply)) *session {
 	growMemory(directorySize(o.Dir))
-	node, err := server.Open(server.Config{
-		Dir: o.Dir, NoSync: o.NoSync, AllowUnlocked: o.AllowUnlocked, Limits: server.Limits{Quota: o.Quota},
-		Compaction:     server.Compaction{Revisions: o.History, KeepAll: o.KeepAll, Recent: o.Recent},
+	node, err := standalone.Open(standalone.Config{
+		Dir: o.Dir, NoSync: o.NoSync, AllowUnlocked: o.AllowUnlocked, Limits: standalone.Limits{Quota: o.Quota},
+		Compaction:     standalone.Compaction{Revisions: o.History, KeepAll: o.KeepAll, Recent: o.Recent},
 		KeepDeadlines:  true,      // a page may never be open for as long as a lease lasts
 		RequestTimeout: time.Hour, // a blocked event loop looks like a stalled disk, and callers can abort
 	})
@@ -64,7 +63,7 @@ func open(o options, send func(uint32, nodewire.Reply)) *session {
 	s := &session{
 		options: o, node: node, send: send, closing: make(chan struct{}), watches: map[uint32]*activeWatch{},
 	}
-	frontend.Of(node).Intercept(s.intercept)
+	node.Intercept(s.intercept)
 	return s
 }
 
@@ -98,7 +97,7 @@ func (s *session) receive(id uint32, message []byte) {
 	case c.Kind == nodewire.Defragment:
 		s.maintain(id, func() error { return s.node.Defragment(context.Background()) })
 	case c.Kind == nodewire.Reclaim:
-		s.maintain(id, func() error { return frontend.Of(s.node).ReclaimSpace(context.Background()) })
+		s.maintain(id, func() error { return s.node.ReclaimSpace(context.Background()) })
 	case c.Kind == nodewire.Export:
 		go s.export(id)
 	case c.Kind == nodewire.Import:
@@ -107,10 +106,10 @@ func (s *session) receive(id uint32, message []byte) {
 			return s.node.Import(context.Background(), strings.NewReader(c.Snapshot))
 		})
 	case c.Kind == nodewire.Hold:
-		frontend.Of(s.node).Hold(c.Reader, c.Revision)
+		s.node.Hold(c.Reader, c.Revision)
 		s.send(id, nodewire.Reply{})
 	case c.Kind == nodewire.Release:
-		frontend.Of(s.node).Release(c.Reader)
+		s.node.Release(c.Reader)
 		s.send(id, nodewire.Reply{})
 	case c.Kind == nodewire.Close:
 		s.closeOnce.Do(func() { close(s.closing) })
@@ -137,7 +136,7 @@ func (s *session) export(id uint32) {
 }
 
 func (s *session) serve(id uint32, request kv.Request, startNext func()) {
-	response, err := frontend.Of(s.node).DoInOrder(context.Background(), request, startNext)
+	response, err := s.node.ExecuteInOrder(context.Background(), request, startNext)
 	s.reply(id, response, err, !replica.IsRead(request))
 }
 
@@ -167,11 +166,11 @@ func (s *session) reply(id uint32, response kv.Response, err error, isWrite bool
 
 	e := &nodewire.Error{Code: nodewire.Refused, Text: err.Error()}
 	switch {
-	case errors.Is(err, server.ErrStopped):
+	case errors.Is(err, standalone.ErrStopped):
 		return // the reply that the node has stopped ends all calls, and has the cause
-	case server.MayHaveApplied(err) && isWrite:
+	case standalone.MayHaveApplied(err) && isWrite:
 		e.Code = nodewire.OutcomeUnknown
-	case server.MayHaveApplied(err):
+	case standalone.MayHaveApplied(err):
 		e.Code = nodewire.Unavailable
 	case errors.Is(err, kv.ErrCompacted):
 		e.Code = nodewire.Compacted
@@ -193,9 +192,9 @@ func lifecycleError(dir string, err error) *nodewire.Error {
 	}
 
 	e := &nodewire.Error{Code: nodewire.Unavailable, Text: err.Error()}
-	if _, isDamaged := errors.AsType[*server.DamagedError](err); isDamaged {
+	if _, isDamaged := errors.AsType[*standalone.DamagedError](err); isDamaged {
 		e.Code = nodewire.Damaged
-	} else if errors.Is(err, server.ErrLocked) {
+	} else if errors.Is(err, standalone.ErrLocked) {
 		e.Code = nodewire.Locked
 		e.Text = dir + " is locked" // the host knows better who else can have opened it
 	}

@@ -23,7 +23,7 @@ type activeWatch struct {
 // startWatch creates the watcher before it returns, so that it gets the events of all later calls.
 func (s *session) startWatch(id uint32, request watch.CreateRequest) {
 	w := &activeWatch{
-		stream:         frontend.Of(s.node).Watch(context.Background()),
+		stream:         s.node.OpenStream(context.Background()),
 		unacknowledged: make(chan struct{}, nodewire.WatchWindow),
 		canceled:       make(chan struct{}),
 	}

@@ -28,7 +28,7 @@ const (
 	Export
 	// Import fills a new store from Call.Snapshot.
 	Import
-	// Hold keeps Call.Revision readable for Call.Reader; see frontend.Node.
+	// Hold keeps Call.Revision readable for Call.Reader; see standalone.Node.Hold.
 	Hold
 	// Release ends the hold of Call.Reader.
 	Release

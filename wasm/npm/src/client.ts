@@ -25,7 +25,7 @@ interface PendingCall extends Call {
   reject(error: unknown): void;
 }
 
-/** How long the node keeps a hold that isn't renewed, as `longHold` in server/holds.go. */
+/** How long the node keeps a hold that isn't renewed, as `longHold` in server/standalone/holds.go. */
 const HOLD_MS = 5 * 60_000;
 
 /** Matches replies with calls, and decides what becomes of a call whose reply is lost. */

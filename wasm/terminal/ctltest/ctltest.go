@@ -16,15 +16,15 @@ import (
 	"github.com/castaway-kv/castaway/kv/machine"
 	"github.com/castaway-kv/castaway/kv/watch"
 	"github.com/castaway-kv/castaway/server"
-	"github.com/castaway-kv/castaway/server/frontend"
+	"github.com/castaway-kv/castaway/server/standalone"
 	"github.com/castaway-kv/castaway/wasm/internal/ctl"
 	"github.com/castaway-kv/castaway/wasm/internal/shell"
 )
 
 // Backend returns node as a ctl.Backend. It reports the default quota.
-func Backend(node *server.Node) ctl.Backend { return backend{node} }
+func Backend(node *server.Node) ctl.Backend { return backend{(*standalone.Node)(node)} }
 
-type backend struct{ *server.Node }
+type backend struct{ *standalone.Node }
 
 func (b backend) Status(context.Context) (ctl.Status, error) {
 	s := b.Node.Status()
@@ -37,11 +37,11 @@ func (b backend) Status(context.Context) (ctl.Status, error) {
 
 // Do returns etcd's errors as the page gets them, without the limits that Node.Do adds.
 func (b backend) Do(ctx context.Context, request kv.Request) (kv.Response, error) {
-	return frontend.Of(b.Node).Do(ctx, request)
+	return b.Execute(ctx, request)
 }
 
 func (b backend) Watch(ctx context.Context, request watch.CreateRequest, receive func(watch.Response) bool) error {
-	stream := frontend.Of(b.Node).Watch(ctx)
+	stream := b.OpenStream(ctx)
 	defer stream.Close()
 	for stream.Create(request); ; stream.Next() {
 		select {

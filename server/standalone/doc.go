@@ -1,0 +1,6 @@
+// Package standalone is not a supported API, and may change in any release.
+//
+// It implements package server, whose comment explains the design. Its [Node] has some methods beyond the supported
+// ones, which Castaway's own front ends need, such as gRPC and WebAssembly. A server.Node is the same type under
+// another name, so a pointer to either converts to a pointer to the other.
+package standalone

@@ -1,0 +1,132 @@
+package standalone
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/replica/wal"
+	"github.com/castaway-kv/castaway/server/internal/files"
+)
+
+// Writes that each start once the previous one is admitted keep their order, although a slow disk holds back only the
+// large ones.
+func TestExecuteInOrder(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n, disk := openGated(t, Config{})
+		disk.syncGate <- struct{}{}
+		const writes = 2*maxUnsyncedBytes>>20 + 4
+		values := []string{strings.Repeat("v", 1<<20), "small"}
+		var numAdmitted atomic.Int64
+		var clients sync.WaitGroup
+		var start func(i int)
+		start = func(i int) {
+			clients.Go(func() {
+				response, err := n.ExecuteInOrder(t.Context(), kv.PutRequest{Key: "k", Value: values[i%2]}, func() {
+					if numAdmitted.Add(1) < writes {
+						start(i + 1)
+					}
+				})
+				if put, _ := response.(kv.PutResponse); err != nil || put.Revision != kv.Revision(i+2) {
+					t.Errorf("write %d has revision %d, want %d; error: %v", i, put.Revision, i+2, err)
+				}
+			})
+		}
+
+		start(0)
+		synctest.Wait()
+		if numAdmitted.Load() < 2 || numAdmitted.Load() == writes {
+			t.Errorf("%d of %d writes are admitted before the first sync, want several", numAdmitted.Load(), writes)
+		}
+		<-disk.syncGate
+		clients.Wait()
+	})
+}
+
+// A request that is never admitted would block its caller's pipeline forever.
+func TestExecuteInOrderAdmitsOnce(t *testing.T) {
+	n := open(t, Config{})
+	canceled, cancel := context.WithCancel(t.Context())
+	cancel()
+	check := func(ctx context.Context, request kv.Request, want error) {
+		t.Helper()
+		calls := 0
+		if _, err := n.ExecuteInOrder(ctx, request, func() { calls++ }); calls != 1 || !errors.Is(err, want) {
+			t.Errorf("%+v is admitted %d times, with the error %v; want once, with %v", request, calls, err, want)
+		}
+	}
+	check(t.Context(), kv.PutRequest{Key: "k"}, nil)
+	check(t.Context(), kv.RangeRequest{Span: kv.Prefix("k")}, nil)
+	check(t.Context(), kv.PutRequest{}, kv.ErrEmptyKey)
+	check(canceled, kv.PutRequest{Key: "k"}, context.Canceled)
+	_ = n.Close()
+	check(t.Context(), kv.PutRequest{Key: "k"}, ErrStopped)
+}
+
+// Behind the alarm, the put would fail. So it waits, and disarms that.
+func TestNoWriteEntersBehindAnAlarm(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n, disk := openGated(t, Config{})
+		disk.syncGate <- struct{}{}
+		n.locked(func() { n.endSnapshot(nil, files.ErrAborted) })
+		time.AfterFunc(time.Millisecond, func() { <-disk.syncGate })
+
+		put(t, n, "k", "")
+	})
+}
+
+// countingStorage is a gatedStorage that counts how often each append contains the word "counted".
+type countingStorage struct {
+	gatedStorage
+	counts []int
+}
+
+func (s *countingStorage) Append(records []wal.Encoded) error {
+	count := 0
+	for _, r := range records {
+		count += bytes.Count(r.Data, []byte("counted"))
+	}
+	s.counts = append(s.counts, count)
+	return nil
+}
+
+// Mark waits at the same gate as Sync.
+func (s *countingStorage) Mark(files.Marker) error { return s.Sync() }
+
+// With one thread, writes that arrive before a job has begun join it. Each is still written exactly once.
+func TestLaterRecordsShareASync(t *testing.T) {
+	for wasm, want := range map[bool][]int{false: {1, 2}, true: {3}} {
+		synctest.Test(t, func(t *testing.T) {
+			disk := &countingStorage{gatedStorage: gatedStorage{syncGate: make(chan struct{}, 1)}}
+			n := open(t, Config{wasm: wasm, open: func(string) (storage, error) { return disk, nil }})
+			synctest.Wait()
+			disk.counts = nil
+			disk.syncGate <- struct{}{}
+			time.Sleep(syncMarkerDelay) // the storage goroutine now waits in Mark
+			synctest.Wait()
+			var clients sync.WaitGroup
+			for _, key := range []string{"a", "b", "c"} {
+				clients.Go(func() { put(t, n, key, "counted") })
+			}
+
+			synctest.Wait()
+			if len(disk.counts) > 0 {
+				t.Error("a job has begun before all writes have arrived")
+			}
+			<-disk.syncGate
+			clients.Wait()
+			synctest.Wait()
+			if !slices.Equal(disk.counts, want) {
+				t.Errorf("wasm: %t: the appends have %v writes, want %v", wasm, disk.counts, want)
+			}
+		})
+	}
+}

@@ -1,0 +1,151 @@
+package standalone
+
+import (
+	"fmt"
+	"path/filepath"
+	"sync/atomic"
+	"syscall"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/castaway-kv/castaway/server/internal/files"
+)
+
+// scannedConfig returns a configuration whose renames and removals fail with the error that refuse returns, as they do
+// on Windows while a virus scanner has the file open.
+func scannedConfig(dir string, refuse func(step string) error) Config {
+	return Config{Dir: dir, NoSync: true, open: func(dir string) (storage, error) {
+		return files.OpenWith(dir, files.Options{Hook: func(step string, do func() error) error {
+			if step == "rename" || step == "remove" {
+				if err := refuse(step); err != nil {
+					return err
+				}
+			}
+			return do()
+		}})
+	}}
+}
+
+// writeAndDefragment makes the node update its marker, publish a snapshot, and remove old files.
+func writeAndDefragment(t *testing.T, n *Node, prefix string) {
+	t.Helper()
+	for i := range 3 {
+		put(t, n, fmt.Sprint(prefix, i), "v")
+		time.Sleep(2 * syncMarkerDelay)
+	}
+	if err := n.Defragment(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func TestEachRenameAndRemovalMayBeRefusedOnce(t *testing.T) {
+	for _, refusal := range []error{syscall.EPERM, syscall.EACCES, syscall.EBUSY, syscall.ENOTEMPTY} {
+		synctest.Test(t, func(t *testing.T) {
+			var calls atomic.Int64
+			config := scannedConfig(t.TempDir(), func(string) error {
+				if calls.Add(1)%2 == 1 {
+					return refusal
+				}
+				return nil
+			})
+
+			for round := range int64(3) {
+				n := open(t, config)
+				if got := count(t, n, ""); got != 3*round {
+					t.Fatalf("with %v, %d keys are left after %d rounds", refusal, got, round)
+				}
+				writeAndDefragment(t, n, fmt.Sprint(round))
+				if err := n.Close(); err != nil {
+					t.Fatal(err)
+				}
+			}
+		})
+	}
+}
+
+// A backup program can keep files open for minutes.
+func TestNodeOutlastsLongRefusals(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var refusedStep atomic.Value
+		config := scannedConfig(t.TempDir(), func(step string) error {
+			if step == refusedStep.Load() {
+				return syscall.EPERM
+			}
+			return nil
+		})
+		n := open(t, config)
+
+		refusedStep.Store("rename")
+		for i := range 60 {
+			put(t, n, fmt.Sprint("k", i), "v")
+			time.Sleep(time.Second)
+		}
+		if err := n.Close(); err != nil {
+			t.Fatal(err)
+		}
+
+		refusedStep.Store("")
+		n = open(t, config)
+		if got := count(t, n, "k"); got != 60 {
+			t.Errorf("%d keys are left", got)
+		}
+	})
+}
+
+func TestObsoleteFilesAreRemovedLater(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		dir := t.TempDir()
+		var isRefused atomic.Bool
+		n := open(t, Config{Dir: dir, NoSync: true, open: func(dir string) (storage, error) {
+			opened, err := files.Open(dir)
+			return refusingStorage{opened, &isRefused}, err
+		}})
+		countSnapshots := func() int {
+			names, _ := filepath.Glob(filepath.Join(dir, "snapshot", "*"))
+			return len(names)
+		}
+
+		isRefused.Store(true)
+		for _, prefix := range []string{"a", "b", "c"} {
+			writeAndDefragment(t, n, prefix)
+		}
+		during := countSnapshots()
+		isRefused.Store(false)
+		writeAndDefragment(t, n, "d")
+		if after := countSnapshots(); during != 3 || after != 1 {
+			t.Errorf("there were %d snapshots during the refusals, and %d afterward", during, after)
+		}
+	})
+}
+
+type refusingStorage struct {
+	storage
+	isRefused *atomic.Bool
+}
+
+func (s refusingStorage) RemoveSnapshots(newest string, others ...string) error {
+	if s.isRefused.Load() {
+		return files.ErrRefused
+	}
+	return s.storage.RemoveSnapshots(newest, others...)
+}
+
+func TestOtherErrorsOfRenameStopTheNode(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var isBroken atomic.Bool
+		n := open(t, scannedConfig(t.TempDir(), func(string) error {
+			if isBroken.Load() {
+				return syscall.EIO
+			}
+			return nil
+		}))
+
+		isBroken.Store(true)
+		put(t, n, "k", "v")
+		<-n.Stopped()
+		if err := n.Close(); err == nil {
+			t.Error("Close hides the error")
+		}
+	})
+}

@@ -1,0 +1,224 @@
+package standalone
+
+import (
+	"bytes"
+	"errors"
+	"io/fs"
+	"os"
+	"time"
+
+	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/kv/machine"
+	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/replica"
+	"github.com/castaway-kv/castaway/replica/wal"
+	"github.com/castaway-kv/castaway/server/internal/files"
+)
+
+// RepairPlan mirrors server.RepairPlan, which documents the fields.
+type RepairPlan struct {
+	Damage                     *DamagedError
+	Revision                   kv.Revision
+	Keys                       int64
+	AuthEnabled                bool
+	NewRevision                kv.Revision
+	First, Last                raft.Index
+	CorrectsByte, SavesNothing bool
+	KeptIn                     string
+	Links                      []string
+
+	dir      *files.Offline
+	salvaged initialStore
+}
+
+// PlanRepair implements server.PlanRepair.
+func PlanRepair(path string) (*RepairPlan, error) {
+	dir, err := files.OpenOffline(path, nil)
+	if err != nil {
+		return nil, err
+	}
+
+	r, err := planRepair(dir)
+	if r == nil {
+		return nil, errors.Join(err, dir.Close())
+	}
+	return r, nil
+}
+
+func planRepair(dir *files.Offline) (*RepairPlan, error) {
+	if err := dir.FinishReplace(); err != nil {
+		return nil, err
+	}
+
+	r := &RepairPlan{dir: dir}
+	if _, err := verify(dir); !errors.As(err, &r.Damage) {
+		return nil, err
+	}
+
+	replacement, err := dir.PlanReplace()
+	if err != nil {
+		return nil, err
+	}
+	r.KeptIn = replacement.KeptIn
+	r.Links = replacement.Links
+
+	if r.salvaged.identity, err = salvageIdentity(dir.Path()); err != nil {
+		return nil, err
+	}
+	if err := r.salvageState(); err != nil {
+		return nil, err
+	}
+	return r, nil
+}
+
+// Apply implements server.RepairPlan.Apply.
+func (r *RepairPlan) Apply() error { return r.dir.Replace(r.salvaged.write) }
+
+// Close implements server.RepairPlan.Close.
+func (r *RepairPlan) Close() error { return r.dir.Close() }
+
+// salvageIdentity returns the identity of a directory, or a new one if that is lost.
+func salvageIdentity(dir string) (Identity, error) {
+	identity, err := readIdentity(dir)
+	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, files.ErrChecksum) {
+		return newIdentity(), nil
+	}
+	return identity, err
+}
+
+// salvageState fills in r with the newest state that the intact snapshots and WAL records can rebuild.
+func (r *RepairPlan) salvageState() error {
+	log, err := r.dir.ReadLog()
+	if err != nil {
+		return err
+	}
+	readable, err := wal.ReadDamaged(log.Segments)
+	if err != nil {
+		return err
+	}
+	snapshots, err := usableSnapshots(r.dir.Path(), log.Snapshots)
+	if err != nil {
+		return err
+	}
+
+	snapshot, entries := longestPrefix(snapshots, readable.Entries)
+	state, report, err := replay(r.dir.Path(), snapshot, entries)
+	if err != nil {
+		return err
+	}
+
+	end := report.Last
+	r.salvaged.state = state
+	// Clients see the term, and some take a lower one for the response of a stale member.
+	r.salvaged.last = raft.Position{Term: max(readable.Term, end.Term, 1), Index: max(end.Index, 1)}
+
+	r.Revision = report.Revision
+	r.Keys = report.Keys
+	r.AuthEnabled = report.AuthEnabled
+	r.CorrectsByte = snapshot.corrected != nil
+	r.SavesNothing = end.Index == 0
+	if readable.Last.Index > end.Index {
+		r.First = end.Index + 1
+		r.Last = readable.Last.Index
+	}
+
+	r.NewRevision = r.Revision
+	if isLastEntry(r.dir.Path(), log, end.Index) {
+		return nil
+	}
+	r.NewRevision = unusedRevision(max(r.Revision, kv.Revision(new(state.Auth()).Revision())), time.Now())
+	return state.SkipTo(r.NewRevision)
+}
+
+// isLastEntry reports whether the log and its marker are intact and end at index, so that a repair loses no write.
+// That's the case if the damage is elsewhere, such as in the identity or in one byte of the snapshot.
+func isLastEntry(dir string, log files.Log, index raft.Index) bool {
+	if log.MarkerErr != nil || log.Marker.Volume < log.NewestVolume {
+		return false
+	}
+
+	recovered, err := wal.RecoverScanned(log.Segments, wal.StandardRules())
+	if err != nil {
+		return false
+	}
+	found := replica.ReportLog(recovered)
+	return found.Last == index && !found.Torn && findDamage(dir, log, found) == nil
+}
+
+// unusedRevision returns a revision above any that a store can have reached before it was rolled back to salvaged.
+//
+// The files can't tell us how far it got, since the lost part may include an import or an earlier repair. The clock
+// can: no store commits a million writes per second, so its revision stays below the microseconds since 1970. If
+// the clock is clearly wrong, we fall back on the increment that etcd recommends for a restore.
+func unusedRevision(salvaged kv.Revision, now time.Time) kv.Revision {
+	const (
+		minPlausibleClock = 1 << 50 // September 2005
+		increment         = 1_000_000_000
+	)
+	if clock := kv.Revision(now.UnixMicro()); clock > max(salvaged, minPlausibleClock) && clock < maxImportedRevision {
+		return clock
+	}
+	return salvaged + increment
+}
+
+// longestPrefix returns the parts of the newest recoverable state: a snapshot, which is zero for the empty state, and
+// the consecutive log entries that follow it.
+func longestPrefix(snapshots []snapshotFile, entries []raft.Entry) (best snapshotFile, afterBest []raft.Entry) {
+	var end raft.Index
+	for _, s := range append([]snapshotFile{{}}, snapshots...) {
+		var after []raft.Entry
+		last := s.Last
+		for _, e := range entries {
+			// A lower term is from another directory.
+			if e.Index == last.Index+1 && e.Term >= last.Term {
+				after = append(after, e)
+				last = e.Position()
+			}
+		}
+
+		// On a tie the later snapshot wins, which leaves fewer entries to replay.
+		if last.Index >= end {
+			best = s
+			afterBest = after
+			end = last.Index
+		}
+	}
+	return best, afterBest
+}
+
+// usableSnapshots returns the snapshots of a directory that are intact or can be corrected.
+func usableSnapshots(dir string, names []string) (usable []snapshotFile, err error) {
+	for _, name := range names {
+		s, ok := parseSnapshotName(name)
+		if !ok {
+			continue
+		}
+		data, err := os.ReadFile(snapshotPath(dir, &s))
+		if err != nil {
+			return nil, err
+		}
+
+		var corrected []byte
+		s.Size = uint64(len(data))
+		switch {
+		case replica.IsSnapshotIntact(&s, data):
+		case replica.RepairSnapshot(&s, data):
+			corrected = data
+		default: // a node ignores what follows an intact snapshot in its file
+			s.Size = decodedSize(data)
+			if !replica.IsSnapshotIntact(&s, data[:s.Size]) {
+				continue
+			}
+		}
+		usable = append(usable, snapshotFile{s, corrected})
+	}
+	return usable, nil
+}
+
+// decodedSize returns how many bytes of a snapshot's file a node reads.
+func decodedSize(file []byte) uint64 {
+	rest := bytes.NewReader(file)
+	_ = machine.New(machine.DefaultConfig(1)).Restore(rest) // after an error, the checksum won't match
+
+	return uint64(len(file) - rest.Len())
+}

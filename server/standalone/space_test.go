@@ -1,0 +1,284 @@
+package standalone
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"log/slog"
+	"path/filepath"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"syscall"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/replica"
+	"github.com/castaway-kv/castaway/server/internal/files"
+)
+
+// walkFiles calls f for each file and directory in dir.
+func walkFiles(dir string, f func(path string, info fs.FileInfo)) {
+	_ = filepath.Walk(dir, func(path string, info fs.FileInfo, err error) error {
+		if err == nil { // the node may have just deleted the file
+			f(path, info)
+		}
+		return nil
+	})
+}
+
+func bytesIn(dir string) (total int64) {
+	walkFiles(dir, func(_ string, info fs.FileInfo) { total += info.Size() })
+	return total
+}
+
+// smallDisk is a data directory on a disk with a capacity. If hidden is set, it does not report its free space, and
+// only snapshots count against the capacity: nothing would keep the log from exceeding it.
+type smallDisk struct {
+	*files.Dir
+	path     string
+	capacity int64
+	hidden   bool
+}
+
+func (d smallDisk) Free() int64 {
+	if d.hidden {
+		return d.Dir.Free()
+	}
+	return d.capacity - bytesIn(d.path)
+}
+
+func (d smallDisk) Sync() error {
+	if !d.hidden && d.Free() < 0 {
+		return syscall.ENOSPC
+	}
+	return d.Dir.Sync()
+}
+
+func (d smallDisk) SaveSnapshot(save func(io.Writer) (string, error)) error {
+	return d.Dir.SaveSnapshot(func(w io.Writer) (string, error) {
+		name, err := save(w)
+		counted := d.path
+		if d.hidden {
+			counted = filepath.Join(d.path, "snapshot")
+		}
+		if err == nil && bytesIn(counted) > d.capacity {
+			err = syscall.ENOSPC
+		}
+		return name, err
+	})
+}
+
+// awaitIdle waits until the node has applied its log, and has finished any snapshot.
+func awaitIdle(t *testing.T, n *Node) {
+	t.Helper()
+	if err := n.lockWhen(t.Context(), func() bool {
+		return !n.mayFreeSpaceSoon() && n.replica.Applied() == n.replica.Node().Last().Index
+	}); err != nil {
+		t.Fatal(err)
+	}
+	n.mu.Unlock()
+}
+
+// On a full disk, the node raises NoSpace and keeps serving reads and deletes, also after restarts. Deleting,
+// compacting and defragmenting makes room again.
+func TestNoRoomOnDisk(t *testing.T) {
+	useTmpfs(t)
+	for name, c := range map[string]struct {
+		snapshotBytes, capacity int64
+		hidden                  bool
+	}{
+		"for a snapshot":           {4 << 20, 28 << 20, false},
+		"for a snapshot, unwarned": {4 << 20, 8 << 20, true},
+		"for the log":              {1 << 30, 28 << 20, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			config := Config{Dir: t.TempDir(), snapshotBytes: c.snapshotBytes, open: func(path string) (storage, error) {
+				dir, err := files.Open(path)
+				return smallDisk{dir, path, c.capacity, c.hidden}, err
+			}}
+
+			n := open(t, config)
+			value := strings.Repeat("v", 1<<20)
+			var keys int64
+			for ; ; keys++ {
+				if _, err := n.Do(t.Context(), kv.PutRequest{Key: fmt.Sprint("k", keys), Value: value}); errors.Is(err, kv.ErrNoSpace) {
+					break
+				} else if err != nil || keys > 100 {
+					t.Fatalf("after %d MiB: %v", keys, err)
+				}
+				if c.hidden { // on what seems a large disk, growth alone needs no snapshot
+					n.locked(func() { n.snapshot.replayCost += 2 << 20 })
+				}
+				awaitIdle(t, n)
+			}
+
+			for range 3 {
+				for range 30 { // refused writes take up no space
+					if _, err := n.Do(t.Context(), kv.PutRequest{Key: "k", Value: value}); !errors.Is(err, kv.ErrNoSpace) {
+						t.Fatal(err)
+					}
+				}
+				if err := n.Defragment(t.Context()); !errors.Is(err, kv.ErrNoSpace) || count(t, n, "k") != keys {
+					t.Fatalf("Defragment: %v; %d keys, want %d", err, count(t, n, "k"), keys)
+				}
+				if err := n.Close(); err != nil {
+					t.Fatal(err)
+				}
+				n = open(t, config)
+			}
+
+			do(t, n, kv.DeleteRangeRequest{Span: kv.Prefix("k")})
+			do(t, n, kv.CompactRequest{Revision: n.Status().Revision})
+			if err := n.Defragment(t.Context()); err != nil || bytesIn(config.Dir) > 2*files.SegmentSize {
+				t.Fatalf("Defragment: %v; %d bytes are left on disk", err, bytesIn(config.Dir))
+			}
+			do(t, n, kv.AlarmRequest{Action: kv.DisarmAlarm, Member: n.Identity().Member, Alarm: kv.NoSpace})
+			put(t, n, "k", value)
+		})
+	}
+}
+
+// tightDisk has space for a put only while it has one copy of the store.
+type tightDisk struct {
+	*gatedStorage
+	hasTwoCopies atomic.Bool
+}
+
+// openTight opens a node on a tightDisk, and puts the key "before".
+func openTight(t *testing.T) (*Node, *tightDisk) {
+	t.Helper()
+	disk := &tightDisk{gatedStorage: newGatedStorage()}
+	n := open(t, Config{Compaction: Compaction{KeepAll: true}, open: func(string) (storage, error) { return disk, nil }})
+	put(t, n, "before", "")
+	return n, disk
+}
+
+func (d *tightDisk) Free() int64 {
+	if d.hasTwoCopies.Load() {
+		return minFreeToGrow - 1
+	}
+	return minFreeToGrow + 1<<20
+}
+
+func (d *tightDisk) SaveSnapshot(save func(io.Writer) (string, error)) error {
+	d.hasTwoCopies.Store(true)
+	return d.gatedStorage.SaveSnapshot(save)
+}
+
+func (d *tightDisk) RemoveSnapshots(string, ...string) error {
+	d.hasTwoCopies.Store(false)
+	return nil
+}
+
+// A snapshot takes the space of a put only for a while. The put waits, both for the snapshot and for its checkpoint.
+func TestPutWaitsForTheSpaceOfASnapshot(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n, disk := openTight(t)
+		disk.snapshotGate <- struct{}{}
+		disk.syncGate <- struct{}{}
+		n.locked(func() { n.step(replica.TakeSnapshot{}) })
+
+		var clients sync.WaitGroup
+		for i, gate := range []chan struct{}{disk.snapshotGate, disk.syncGate} {
+			synctest.Wait()
+			clients.Go(func() { put(t, n, fmt.Sprint("k", i), "") })
+			synctest.Wait()
+			<-gate
+		}
+
+		clients.Wait()
+		if count(t, n, "k") != 2 || len(n.Status().Alarms) > 0 {
+			t.Errorf("%d of 2 keys, and the alarms %v", count(t, n, "k"), n.Status().Alarms)
+		}
+	})
+}
+
+// A put may have been refused by an alarm that is disarmed by now. So it raises the alarm only if it does not fit, and
+// the space that a snapshot takes for a while does not count.
+func TestAlarmNeedsAPutThatDoesNotFit(t *testing.T) {
+	for name, c := range map[string]struct {
+		bytes  int64
+		alarms int
+	}{
+		"fits after the snapshot": {100, 0},
+		"never fits":              {2 << 20, 1},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				n, disk := openTight(t)
+				disk.syncGate <- struct{}{}
+				n.locked(func() { n.step(replica.TakeSnapshot{}) })
+				synctest.Wait()
+
+				var client sync.WaitGroup
+				client.Go(func() { n.raiseNoSpace(t.Context(), &write{request: kv.PutRequest{Key: "k"}, bytes: c.bytes}) })
+				synctest.Wait()
+				<-disk.syncGate
+
+				client.Wait()
+				if alarms := n.Status().Alarms; len(alarms) != c.alarms {
+					t.Errorf("the alarms are %v, want %d", alarms, c.alarms)
+				}
+			})
+		})
+	}
+}
+
+// filledDisk is a data directory on a disk that another program fills while full is set.
+type filledDisk struct {
+	*files.Dir
+	t    *testing.T
+	full *atomic.Bool
+}
+
+func (d filledDisk) Free() int64 {
+	if d.full.Load() {
+		return 0
+	}
+	return 1 << 40
+}
+
+func (d filledDisk) Sync() error {
+	if d.full.Load() {
+		d.t.Error("a write to a full disk")
+	}
+	return d.Dir.Sync()
+}
+
+// On a disk without any space, the node writes nothing and serves reads. Leases expire once there is space again.
+func TestDiskFilledByOthers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var full atomic.Bool
+		var log logBuffer
+		logger := slog.New(slog.NewTextHandler(&log, nil))
+		n := open(t, Config{Dir: t.TempDir(), Log: logger, open: func(path string) (storage, error) {
+			dir, err := files.Open(path)
+			return filledDisk{dir, t, &full}, err
+		}})
+
+		do(t, n, kv.LeaseGrantRequest{ID: 7, TTL: 3})
+		do(t, n, kv.PutRequest{Key: "a", Lease: 7})
+		full.Store(true)
+		time.Sleep(10 * time.Second)
+		_, err := n.Do(t.Context(), kv.DeleteRangeRequest{Span: kv.Span{Key: "a"}})
+		if !errors.Is(err, kv.ErrNoSpace) || !errors.Is(n.Defragment(t.Context()), kv.ErrNoSpace) || count(t, n, "a") != 1 {
+			t.Errorf("on the full disk: %v, %d keys", err, count(t, n, "a"))
+		}
+		if !n.Status().DiskFull || !log.contains("data-dir="+n.config.Dir+" free-bytes=0") {
+			t.Error("the full disk is not reported")
+		}
+		if _, err := n.Do(t.Context(), kv.LeaseKeepAliveRequest{ID: 7}); !errors.Is(err, kv.ErrNoSpace) {
+			t.Errorf("renewing the overdue lease: %v", err)
+		}
+
+		full.Store(false)
+		time.Sleep(time.Second)
+		if count(t, n, "a") != 0 || n.Status().DiskFull {
+			t.Error("the lease has not expired, or the disk still counts as full")
+		}
+	})
+}
