@@ -108,14 +108,6 @@ func (c *compactor) scheduleIdleCheck() {
 	}
 }
 
-// failedAttempt is the state in which freeDisk has failed.
-type failedAttempt struct {
-	revision, compacted kv.Revision
-	freeBytes           int64
-	// retryAt is when another attempt is allowed although nothing has changed.
-	retryAt time.Time
-}
-
 // runAndRelease calls work, and then releases the token in c.busy. If ctx ends first, it returns that error, but the
 // work goes on. Otherwise, clients with short timeouts would each begin it, and none would finish it.
 func (c *compactor) runAndRelease(ctx context.Context, work func(context.Context) error) error {
@@ -356,104 +348,6 @@ func (n *Node) awaitWatchers(revision kv.Revision) {
 	}
 }
 
-// makeSpace tries to end the lack of space for which w was refused. It returns nil if w should be tried again,
-// kv.ErrNoSpace if it can't fit, and otherwise the errors of Do.
-func (n *Node) makeSpace(ctx context.Context, w write) error {
-	select {
-	case n.compactor.busy <- struct{}{}:
-		return n.compactor.runAndRelease(ctx, func(ctx context.Context) error { return n.removeObstacle(ctx, &w) })
-	case <-ctx.Done():
-		return ctx.Err()
-	}
-}
-
-// removeObstacle does the work of makeSpace, with the compactor's token. It removes the first obstacle to w: it
-// compacts if w exceeds the quota, disarms an alarm that the quota has caused, or frees disk space.
-func (n *Node) removeObstacle(ctx context.Context, w *write) error {
-	last := n.Status().Index // the writes ahead may delete or replace values
-	if err := n.lockWhen(ctx, func() bool { return n.replica.Applied() >= last }); err != nil {
-		return err
-	}
-	n.updateCost(w)
-	fitsQuota := n.fitsQuota(w.growth)
-	target := n.planCompaction(w.growth)
-	// An alarm that the disk may have caused stays until freeDisk has shown that a snapshot fits. Without any alarm,
-	// space has appeared since w was refused, and disarmNoSpace just returns nil.
-	mayDisarm := n.fitsDisk(w) && (n.snapshot.isQuotaAlarm || len(n.noSpaceAlarms()) == 0)
-	n.mu.Unlock()
-
-	switch {
-	case !fitsQuota && target == 0:
-		return kv.ErrNoSpace
-	case !fitsQuota:
-		return n.compact(ctx, target)
-	case mayDisarm:
-		return n.disarmNoSpace(ctx)
-	}
-	return n.freeDisk(ctx, w)
-}
-
-// freeDisk is removeObstacle for a disk that is full, or an alarm whose reason is unknown. A snapshot that fits
-// shows that writes may continue.
-func (n *Node) freeDisk(ctx context.Context, w *write) error {
-	last := &n.compactor.attempt
-	began := time.Now()
-	s := n.Status()
-	hasMoreSpace := n.freeBytes.Load() > last.freeBytes+minFreeToGrow // a disk's free space always varies a little
-	hasChanged := hasMoreSpace || s.Revision != last.revision || s.Compacted != last.compacted
-	if !hasChanged && began.Before(last.retryAt) {
-		return kv.ErrNoSpace
-	}
-
-	for _, target := range []kv.Revision{s.Compacted, n.oldestRetained()} { // keep the history if possible
-		if err := n.reclaimSpace(ctx, target, w); !errors.Is(err, kv.ErrNoSpace) {
-			return err
-		}
-	}
-
-	// A program that keeps trying must not spend most of its time on snapshots.
-	const pauseFactor = 20
-	retryAt := time.Now().Add(pauseFactor * time.Since(began))
-	*last = failedAttempt{s.Revision, n.Status().Compacted, n.freeBytes.Load(), retryAt}
-	return kv.ErrNoSpace
-}
-
-// reclaimSpace removes the history before a revision from the disk, and allows writes again. It returns
-// kv.ErrNoSpace, and keeps the alarm, if w still does not fit.
-func (n *Node) reclaimSpace(ctx context.Context, revision kv.Revision, w *write) error {
-	if err := n.compact(ctx, revision); err != nil {
-		return err
-	}
-	if err := n.Defragment(ctx); err != nil {
-		return err
-	}
-
-	fits := true
-	n.locked(func() { fits = n.fitsDisk(w) })
-	if !fits {
-		return kv.ErrNoSpace
-	}
-	return n.disarmNoSpace(ctx)
-}
-
-// smallestPut stands for the next write, when space is made before there is one.
-func smallestPut() *write { return &write{request: kv.PutRequest{Key: "k"}} }
-
-func (n *Node) noSpaceAlarms() []kv.MemberAlarm {
-	isOther := func(a kv.MemberAlarm) bool { return a.Alarm != kv.NoSpace }
-	return slices.DeleteFunc(slices.Clone(n.Status().Alarms), isOther)
-}
-
-func (n *Node) disarmNoSpace(ctx context.Context) error {
-	for _, a := range n.noSpaceAlarms() {
-		disarm := kv.AlarmRequest{Action: kv.DisarmAlarm, Member: a.Member, Alarm: a.Alarm}
-		if _, err := n.Do(WithFullAccess(ctx), disarm); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
 // startCompactionTimers starts the compactions that no write triggers. Those of etcd's settings have etcd's intervals.
 func (n *Node) startCompactionTimers() {
 	if !n.config.Compaction.KeepAll {
@@ -494,7 +388,7 @@ func (n *Node) compactEvery(interval time.Duration, noteTime func()) {
 		_ = n.compact(context.Background(), target) // it logs its errors
 
 		// While the alarm fails the health checks, no write may come that would disarm it.
-		if len(n.noSpaceAlarms()) > 0 {
+		if slices.ContainsFunc(n.Status().Alarms, isNoSpace) {
 			_ = n.makeSpace(context.Background(), *smallestPut()) // the next tick tries again
 		}
 	}

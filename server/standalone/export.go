@@ -1,6 +1,7 @@
 package standalone
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -68,19 +69,15 @@ func (n *Node) Import(ctx context.Context, r io.Reader) error {
 	_, _ = state.Apply(0, kv.LeaseCheckpointRequest{Time: n.wallTime()}) // as in resumeLeases; it can't fail
 
 	ctx = context.WithoutCancel(ctx) // an import that has begun can only be ended by stopping the node
-	if err := n.lockWhen(ctx, func() bool { return n.snapshot.isIdle() && len(n.waiting) == 0 }); err != nil {
-		return err
-	}
-	if err := n.checkImport(state); err != nil {
-		n.mu.Unlock()
+	var refusal error
+	var pending pendingReply
+	isIdle := func() bool { return n.snapshot.isIdle() && len(n.waiting) == 0 }
+	err = n.when(ctx, isIdle, func() { pending, refusal = n.beginImport(state) })
+	if err := cmp.Or(err, refusal); err != nil {
 		return err
 	}
 
-	// The state goes to the disk as the next snapshot, which needs an entry after the last one. The store is
-	// still empty, so this one deletes nothing.
-	n.snapshot.imported = state
-	n.snapshot.importIndex = n.replica.Node().Last().Index + 1
-	err = n.stepAndUnlock(ctx, replica.Request{Request: kv.DeleteRangeRequest{Span: kv.Prefix("")}}, load{}).Err
+	err = n.awaitReply(ctx, pending).Err
 	if err == nil {
 		err = n.Defragment(ctx)
 	}
@@ -103,17 +100,21 @@ func (n *Node) Import(ctx context.Context, r io.Reader) error {
 	return err
 }
 
-// checkImport returns why state can't be imported, or nil. The caller must hold n.mu.
-func (n *Node) checkImport(state *machine.Machine) error {
+// beginImport makes state the content of the next snapshot, unless it can't be imported. The caller must hold n.mu.
+func (n *Node) beginImport(state *machine.Machine) (pendingReply, error) {
 	m := n.replica.Machine()
 	switch {
 	case m.Store().Revision() > 1, m.Leases().Len() > 0, !new(m.Auth()).IsNew():
-		return ErrNotNew
-	case !n.fitsQuota(state.Size()):
-		return fmt.Errorf("the snapshot has %d bytes, which is beyond the quota: open the store with a larger one",
-			state.Size())
+		return pendingReply{}, ErrNotNew
+	case !n.space().fitsQuota(state.Size()):
+		return pendingReply{}, fmt.Errorf(
+			"the snapshot has %d bytes, which is beyond the quota: open the store with a larger one", state.Size())
 	case n.isDiskFull():
-		return kv.ErrNoSpace
+		return pendingReply{}, kv.ErrNoSpace
 	}
-	return nil
+
+	// A snapshot needs an entry after the last one. The store is still empty, so this one deletes nothing.
+	n.snapshot.imported = state
+	n.snapshot.importIndex = n.replica.Node().Last().Index + 1
+	return n.submit(replica.Request{Request: kv.DeleteRangeRequest{Span: kv.Prefix("")}}, load{}), nil
 }

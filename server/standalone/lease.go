@@ -19,16 +19,20 @@ func (n *Node) wallTime() kv.WallTime {
 
 // resumeLeases continues the recovered leases, and revokes those that have expired meanwhile.
 func (n *Node) resumeLeases() error {
-	ctx := context.Background()
-	n.mu.Lock()
-	n.restoreDeadlines()
+	var pending pendingReply
+	n.locked(func() {
+		n.restoreDeadlines()
 
-	// This dates the leases that castaway serve has left, and those from before the clock was set back. Without
-	// KeepDeadlines, it forgets all times instead, because renewals that are not logged are about to outdate them.
-	all := kv.LeaseCheckpointRequest{Time: n.wallTime()}
-	if !n.replica.Machine().Leases().Clone().Checkpoint(all) {
-		n.mu.Unlock()
-	} else if err := n.stepAndUnlock(ctx, replica.Request{Request: all, Caller: fullAccess}, load{}).Err; err != nil {
+		// This dates the leases that castaway serve has left, and those from before the clock was set back. Without
+		// KeepDeadlines, it forgets all times instead, because renewals that are not logged are about to outdate them.
+		all := kv.LeaseCheckpointRequest{Time: n.wallTime()}
+		if n.replica.Machine().Leases().Clone().Checkpoint(all) {
+			pending = n.submit(replica.Request{Request: all, Caller: fullAccess}, load{})
+		}
+	})
+
+	ctx := context.Background()
+	if err := n.awaitReply(ctx, pending).Err; err != nil {
 		return err
 	}
 	return n.revokeExpired(ctx)
@@ -81,11 +85,7 @@ func (n *Node) revokeExpired(ctx context.Context) error {
 		index = n.expiryIndex
 	})
 
-	if err := n.lockWhen(ctx, func() bool { return n.replica.Applied() >= index }); err != nil {
-		return err
-	}
-	n.mu.Unlock()
-	return nil
+	return n.waitUntil(ctx, func() bool { return n.replica.Applied() >= index })
 }
 
 func (n *Node) hasDueProposals(now time.Duration) bool { return n.replica.Machine().Wake() <= now }

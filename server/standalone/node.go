@@ -70,7 +70,8 @@ type Node struct {
 	// logBytes counts the WAL bytes since the last snapshot began, and unsyncedBytes those that are not synced yet.
 	logBytes, unsyncedBytes int64
 	snapshot                snapshotState
-	// progress, unless it is nil, is closed when a caller of lockWhen may be able to continue.
+	alarm                   ownAlarm
+	// progress, unless it is nil, is closed when a caller of Node.when may be able to continue.
 	progress chan struct{}
 
 	// freeBytes is the free space on the disk when it was last measured. measuring keeps an older measurement from

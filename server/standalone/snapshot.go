@@ -21,14 +21,6 @@ const minSnapshotLogBytes = 16 << 20
 // Values of 256 bytes load faster from a snapshot than from the log, so it is chosen above their size.
 const writeReplayCost = 512
 
-// A failed log write stops the node, so it keeps some space on the disk free. As the disk fills up, it first refuses
-// writes that grow the store, then snapshots, and then deletes and compactions.
-const (
-	minFreeToGrow     = 8 << 20
-	minFreeToSnapshot = 4 << 20
-	minFreeToShrink   = 2 << 20
-)
-
 // snapshotState tracks the node's snapshots.
 type snapshotState struct {
 	// size is the size in bytes of the last snapshot.
@@ -48,10 +40,6 @@ type snapshotState struct {
 	trims []trimJob
 	// aborted counts the snapshots for which there was no space.
 	aborted int
-	// alarmIndex is the index of the last alarm NoSpace that the node has raised itself.
-	alarmIndex raft.Index
-	// isQuotaAlarm is set if the quota, and not the disk, is known to be its reason.
-	isQuotaAlarm bool
 	// imported is set during Import. From importIndex on, snapshots contain it instead of the replica's empty state.
 	imported    *machine.Machine
 	importIndex raft.Index
@@ -77,55 +65,8 @@ func (n *Node) hasObsoleteFiles() bool {
 // The disk is at its fullest then. If the snapshot is given up, its own file is deleted instead.
 func (n *Node) mayFreeSpaceSoon() bool { return n.snapshot.saving || n.hasObsoleteFiles() }
 
-// mustAwaitSnapshot reports whether w does not fit on the disk now, but may fit once the current snapshot has ended and
-// the old files are deleted.
-func (n *Node) mustAwaitSnapshot(w *write) bool { return n.mayFreeSpaceSoon() && !n.fitsDisk(w) }
-
-// noSpaceAlarm returns the request that raises this member's NoSpace alarm.
-func (n *Node) noSpaceAlarm() kv.Request {
-	return kv.AlarmRequest{Action: kv.RaiseAlarm, Member: n.identity.Member, Alarm: kv.NoSpace}
-}
-
-// measureFreeSpace updates n.freeBytes, and tells the replica if the disk has become full or no longer is. The caller
-// must not hold n.mu.
-func (n *Node) measureFreeSpace() {
-	n.measuring.Lock()
-	free := n.storage.Free()
-	before := n.freeBytes.Swap(free)
-	n.measuring.Unlock()
-
-	if wasFull, isFull := before < minFreeToShrink, free < minFreeToShrink; wasFull != isFull {
-		n.locked(func() { n.step(replica.DiskSpace{Full: n.isDiskFull()}) })
-		if isFull {
-			n.config.Log.Error("the disk is full: writes fail, and leases don't expire, until there is space again",
-				"data-dir", n.config.Dir, "free-bytes", free)
-		} else {
-			n.config.Log.Info("the disk has space again", "data-dir", n.config.Dir, "free-bytes", free)
-		}
-	}
-}
-
-// isDiskFull reports whether the node must write nothing at all.
-func (n *Node) isDiskFull() bool { return n.freeBytes.Load() < minFreeToShrink }
-
-// isDiskSmall reports whether a snapshot would take much of the free space.
-func (n *Node) isDiskSmall() bool {
-	return n.freeBytes.Load() < 2*n.replica.Store().Size()+minFreeToGrow
-}
-
 // needsTrimmedSpace reports whether the next snapshot should wait until the old files are deleted.
 func (n *Node) needsTrimmedSpace() bool { return n.hasObsoleteFiles() && n.isDiskSmall() }
-
-// hasSpace reports whether the quota and the disk have space for w.
-func (n *Node) hasSpace(w *write) bool { return n.fitsDisk(w) && n.fitsQuota(w.growth) }
-
-func (n *Node) fitsDisk(w *write) bool {
-	need := n.unsyncedBytes + w.bytes + minFreeToShrink
-	if kv.Grows(w.request) {
-		need += minFreeToGrow - minFreeToShrink + n.checkpointBytes()
-	}
-	return n.freeBytes.Load() >= need
-}
 
 // checkpointBytes returns the size of the entries that the log will repeat after the snapshot that is being written.
 func (n *Node) checkpointBytes() int64 {
@@ -133,12 +74,6 @@ func (n *Node) checkpointBytes() int64 {
 		return 0
 	}
 	return n.snapshot.unappliedBytes + n.logBytes
-}
-
-// fitsQuota reports whether the store may grow by the given number of bytes.
-func (n *Node) fitsQuota(growth int64) bool {
-	quota := n.config.Limits.Quota
-	return quota < 0 || growth == 0 || n.replica.Machine().Size()+growth < quota
 }
 
 // wantsSnapshot reports whether a snapshot is due: the WAL has grown by more than the size of the last snapshot, and
@@ -187,31 +122,30 @@ func (n *Node) outrunsSnapshot() bool {
 
 // Defragment implements server.Node.Defragment.
 func (n *Node) Defragment(ctx context.Context) error {
-	if err := n.lockWhen(ctx, func() bool { return !n.snapshot.saving && !n.needsTrimmedSpace() }); err != nil {
+	var index raft.Index
+	var aborted int
+	isFull := false
+	if err := n.when(ctx, func() bool { return !n.snapshot.saving && !n.needsTrimmedSpace() }, func() {
+		index, aborted, isFull = n.replica.Applied(), n.snapshot.aborted, n.isDiskFull()
+		if !isFull && n.replica.Node().Snapshot().Last.Index < index {
+			n.step(replica.TakeSnapshot{})
+		}
+	}); err != nil {
 		return err
 	}
-	if n.isDiskFull() {
-		n.mu.Unlock()
+	if isFull {
 		return kv.ErrNoSpace
 	}
-
-	index := n.replica.Applied()
-	aborted := n.snapshot.aborted
-	if n.replica.Node().Snapshot().Last.Index < index {
-		n.step(replica.TakeSnapshot{})
-	}
-	n.mu.Unlock()
 
 	// Wait until the old files are deleted, or until a snapshot is given up for lack of space.
-	isDone := func() bool { return n.snapshot.trimmed >= index }
-	if err := n.lockWhen(ctx, func() bool { return isDone() || n.snapshot.aborted > aborted }); err != nil {
+	isDone := false
+	if err := n.waitUntil(ctx, func() bool {
+		isDone = n.snapshot.trimmed >= index
+		return isDone || n.snapshot.aborted > aborted
+	}); err != nil || isDone {
 		return err
 	}
-	defer n.mu.Unlock()
-	if !isDone() {
-		return kv.ErrNoSpace
-	}
-	return nil
+	return kv.ErrNoSpace
 }
 
 // saveSnapshot writes a snapshot in the background.
@@ -266,13 +200,10 @@ func (n *Node) endSnapshot(taken *raft.Snapshot, err error) {
 		n.step(replica.SnapshotSaved{Index: taken.Last.Index, Size: taken.Size, Checksum: taken.Checksum})
 	case lacksSpace(err):
 		n.snapshot.aborted++
-		n.snapshot.isQuotaAlarm = false
 		n.step(replica.SnapshotAborted{})
-		if n.hasSpace(&write{request: n.noSpaceAlarm()}) {
-			// Nobody waits for the reply to this ticket.
-			n.lastTicket++
-			n.step(replica.Request{Ticket: n.lastTicket, Request: n.noSpaceAlarm(), Caller: fullAccess})
-			n.snapshot.alarmIndex = n.replica.Node().Last().Index
+		n.alarm.isDueToQuota = false
+		if n.space().fitsDisk(demand{}) {
+			n.raiseNoSpace(false) // nobody waits for the reply
 		}
 	default:
 		n.fail(err)

@@ -15,22 +15,6 @@ const maxSleep = time.Hour
 // steps means that the node was stalled, by a long write or by the operating system.
 const tickInterval, maxClockStep = 100 * time.Millisecond, 200 * time.Millisecond
 
-// locked calls f with n.mu held, and reports true, unless the node has stopped. Afterwards it starts a snapshot if one
-// is due.
-func (n *Node) locked(f func()) bool {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	if n.isStopped() {
-		return false
-	}
-
-	f()
-	if n.wantsSnapshot() && n.status.Load() != nil { // a snapshot during replay would leave most of the log
-		n.step(replica.TakeSnapshot{})
-	}
-	return true
-}
-
 func (n *Node) isStopped() bool {
 	select {
 	case <-n.stopped:
