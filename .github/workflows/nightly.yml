@@ -26,20 +26,20 @@ jobs:
           - part: newest
             args: -timeout 1h # so that a hang prints its stacks before the job is killed
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
-      - uses: actions/setup-go@v6
+      - uses: actions/setup-go@v7
         with:
           go-version: "1.27"
           check-latest: true # govulncheck also checks the standard library
-      - uses: actions/setup-node@v5
+      - uses: actions/setup-node@v7
         with:
           node-version: 22
       # The ID is new each night, and stays the same if the job is run again.
       - run: make soak PART=${{ matrix.part }} ARGS="${{ matrix.args }}" SEED="$GITHUB_RUN_ID"
       - if: failure() && matrix.part == 'fuzz'
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v7
         with:
           name: campaign
           path: bin/campaign

@@ -1,100 +1,89 @@
-# CONTRIBUTING.md, "Releasing", lists the settings that this needs.
+# Pushing a tag publishes a release. Starting the workflow by hand is a dry run, which tests and builds the same files
+# but publishes nothing. Follow "Releasing" in CONTRIBUTING.md.
 name: Release
 
 on:
   push:
     tags: ["v[0-9]+.[0-9]+.[0-9]+"]
+  workflow_dispatch:
+    inputs:
+      tag:
+        description: The tag to rehearse, such as v0.1.0
+        required: true
 
 permissions: {}
 
-# Only the jobs after build may publish, and they run none of the project's code. Each can be repeated alone.
 jobs:
-  # Every other job depends on this one, so nothing is published unless the tagged commit passes CI and the long parts.
+  # A failure here stops the archives and the npm package. It can't stop the Go module, which the tag itself publishes.
   ci:
     uses: ./.github/workflows/ci.yml
     permissions:
       contents: read
 
   build:
-    needs: ci
-    runs-on: ubuntu-24.04 # has zip, and a browser for the link previews
+    runs-on: ubuntu-24.04 # has zip
     timeout-minutes: 60
     permissions:
       contents: read
-      pages: read
+    env:
+      TAG: ${{ inputs.tag || github.ref_name }}
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
-      - uses: actions/setup-go@v6
+      - uses: actions/setup-go@v7
         with:
           go-version: "1.27"
           check-latest: true
           cache: false
-      - uses: actions/setup-node@v5
+      - uses: actions/setup-node@v7
         with:
           node-version: 22
-      - id: pages
-        uses: actions/configure-pages@v5
-      - run: make dist site
-        env:
-          SITE: ${{ steps.pages.outputs.base_url }}
-      # This comes last, because a changed file would mark the other versions as dirty.
-      - run: |
-          npm --prefix wasm/npm version --no-git-tag-version --allow-same-version "$GITHUB_REF_NAME"
-          make npm
-      - uses: actions/upload-artifact@v4
+      - name: Tag the runner's clone for a dry run
+        if: github.event_name == 'workflow_dispatch'
+        run: git tag "$TAG"
+      - run: tools/scripts/release "$TAG"
+      - uses: actions/upload-artifact@v7
         with:
           name: release
-          path: |
-            bin/dist
-            bin/castaway-*.tgz
-            bin/site/castaway.html
-      - uses: actions/upload-pages-artifact@v4
-        with:
-          path: bin/site
+          path: bin/dist
+          if-no-files-found: error
 
+  # Only these two jobs can publish, so they run none of the project's code. Each can be rerun alone.
   archives:
-    needs: build
+    if: github.event_name == 'push'
+    needs: [ci, build]
     runs-on: ubuntu-24.04
     permissions:
       contents: write
     steps:
-      - uses: actions/download-artifact@v5
+      - uses: actions/download-artifact@v8
         with:
           name: release
-      - run: gh release create "$GITHUB_REF_NAME" dist/* castaway-*.tgz site/castaway.html --verify-tag --notes "$NOTES"
+      - run: gh release create "$GITHUB_REF_NAME" ./* --verify-tag --notes "$NOTES"
         env:
           GH_REPO: ${{ github.repository }}
           GH_TOKEN: ${{ github.token }}
           NOTES: See the [changelog](${{ github.server_url }}/${{ github.repository }}/blob/${{ github.ref_name }}/CHANGELOG.md).
 
   npm:
-    needs: build
+    if: github.event_name == 'push'
+    needs: [ci, build]
     runs-on: ubuntu-24.04
     permissions:
-      id-token: write
+      id-token: write # npm trusts this workflow by its file name, so there is no stored token
     steps:
-      - uses: actions/download-artifact@v5
+      - uses: actions/download-artifact@v8
         with:
           name: release
-      - uses: actions/setup-node@v5
+      - uses: actions/setup-node@v7
         with:
-          node-version: 22
+          node-version: 24 # trusted publishing needs npm 11.5.1, which is newer than Node 22's
           registry-url: https://registry.npmjs.org
-      - run: npm publish ./castaway-*.tgz --provenance --access public
-        env:
-          NODE_AUTH_TOKEN: ${{ secrets.NPM_TOKEN }}
-
-  site:
-    needs: build
-    runs-on: ubuntu-24.04
-    permissions:
-      pages: write
-      id-token: write
-    environment:
-      name: github-pages
-      url: ${{ steps.deploy.outputs.page_url }}
-    steps:
-      - id: deploy
-        uses: actions/deploy-pages@v4
+      # Only an existing package can have a trusted publisher.
+      - run: |
+          if npm view castaway name 2>&1 | grep -qw E404; then
+            echo "::warning::The package isn't on npm yet. Publish this version by hand, as CONTRIBUTING.md describes."
+          else
+            npm publish ./castaway-*.tgz
+          fi

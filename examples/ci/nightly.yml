@@ -23,15 +23,15 @@ jobs:
       CASTAWAY_FIRST_SEED: ${{ github.run_id }} # the same in all shards and re-runs, and new each night
       CASTAWAY_FOR: 5m # for each test
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
-      - uses: actions/setup-go@v6
+      - uses: actions/setup-go@v7
         with:
           go-version-file: go.mod
       - run: mkdir reports && go test -v -count=1 -timeout 170m -artifacts -outputdir "$PWD/reports" ./...
       - if: failure()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v7
         with:
           name: reports-${{ matrix.shard }}
           path: reports
