@@ -23,9 +23,7 @@ const (
 // guide describes the first steps of a page.
 type guide struct {
 	page string
-	// hasModule is set if the reader starts with an empty module, and needsTidy if go mod tidy follows the paste.
-	hasModule, needsTidy bool
-	// hasRaft is set if the reader starts with a module that contains a Raft.
+	// hasRaft is set if the reader starts with a module that contains a Raft, instead of an empty one.
 	hasRaft bool
 	// file is where the reader pastes the page's first Go file, or the one that contains marker if that is set.
 	file, marker string
@@ -35,8 +33,7 @@ type guide struct {
 }
 
 var etcdClientsGuide = guide{
-	page: "test/etcd-clients.md", file: "seats_test.go", marker: "func TestBook",
-	hasModule: true, needsTidy: true, needsGRPC: true,
+	page: "test/etcd-clients.md", file: "seats_test.go", marker: "func TestBook", needsGRPC: true,
 	command: "go test -run TestBook", want: "is taken, and nobody else books seats",
 }
 
@@ -45,15 +42,20 @@ var installGuide = guide{page: "install.md", file: "main.go", command: "go run .
 var guides = []guide{
 	etcdClientsGuide,
 	{
-		page: etcdClientsGuide.page, file: "double_test.go", hasModule: true, needsTidy: true, needsGRPC: true,
+		page: etcdClientsGuide.page, file: "double_test.go", needsGRPC: true,
 		command: "go test -run TestSeat", want: "PASS\nok",
 	},
 	{
 		page: "teach/your-raft.md", file: "castaway_test.go", hasRaft: true,
 		command: "go test -v -run Castaway .", want: "holds that mutex, which it locked here",
 	},
-	{page: "test/state-machines.md", file: "votes_test.go", needsTidy: true, command: "go test", want: "PASS\nok"},
+	{page: "test/state-machines.md", file: "votes_test.go", command: "go test", want: "PASS\nok"},
 	installGuide,
+}
+
+// useClone returns the install page's command that adds Castaway to a module from a clone.
+func useClone(t *testing.T) string {
+	return codeBlock(t, installGuide.page, "sh", "go mod edit -replace")
 }
 
 func TestFromClone(t *testing.T) {
@@ -64,11 +66,11 @@ func TestFromClone(t *testing.T) {
 	}
 	for _, g := range guides {
 		t.Run(g.page, func(t *testing.T) {
-			step := "go mod edit -replace"
+			script := useClone(t)
 			if g.hasRaft { // a workspace leaves the go.mod of a course unchanged
-				step = "go work init"
+				script = codeBlock(t, g.page, "sh", "go work init")
 			}
-			g.run(t, g.setUp(t, offline, codeBlock(t, g.page, "sh", step)))
+			g.run(t, g.setUp(t, offline, script))
 		})
 	}
 
@@ -88,7 +90,7 @@ func TestFromClone(t *testing.T) {
 // With a new module cache, all dependencies must be compiled again. So without COMPLETE, this only downloads and
 // resolves them. TestFromClone runs the same code.
 func TestPublished(t *testing.T) {
-	shell{dir: root}.succeed(t, "go mod download")
+	shell{dir: root}.succeed(t, "go mod download && go mod tidy -diff")
 	env := publish(t)
 	user := installGuide.setUp(t, env, codeBlock(t, installGuide.page, "sh", "go get "))
 	if !depth.Complete() {
@@ -102,27 +104,18 @@ func TestPublished(t *testing.T) {
 	}
 }
 
-// setUp pastes the guide's code into an empty directory, runs script there, and checks what the code then depends on.
+// setUp adds Castaway to a new module with script, pastes the guide's code, and checks what the code then depends on.
 func (g guide) setUp(t *testing.T, env []string, script string) shell {
 	user := shell{t.TempDir(), env}
-	if g.hasModule {
-		user.succeed(t, "go mod init example.com/seats")
-	}
 	if g.hasRaft {
 		writeRaft(t, user.dir)
+	} else {
+		user.succeed(t, "go mod init example.com/seats")
 	}
 
-	// A guide either shows the code first, or the commands. go get and go mod tidy notice the difference.
-	page := read(t, "docs/"+g.page)
-	code := codeBlock(t, g.page, "go", cmp.Or(g.marker, "package "))
-	if strings.Index(page, code) < strings.Index(page, script) {
-		write(t, filepath.Join(user.dir, g.file), code)
-		user.succeed(t, script)
-	} else {
-		user.succeed(t, script)
-		write(t, filepath.Join(user.dir, g.file), code)
-	}
-	if g.needsTidy {
+	user.succeed(t, script)
+	write(t, filepath.Join(user.dir, g.file), codeBlock(t, g.page, "go", cmp.Or(g.marker, "package ")))
+	if !g.hasRaft { // go mod tidy ignores a workspace
 		user.succeed(t, "go mod tidy")
 	}
 

@@ -30,6 +30,8 @@ func TestQuickstart(t *testing.T) {
 	for _, match := range fencedBlock.FindAllStringSubmatch(read(t, "docs/quickstart.md"), -1) {
 		switch language, block := match[1], match[2]; {
 		case block == "castaway play\n": // see docs.spec.mjs
+		case strings.HasPrefix(block, "go mod init"): // the page then links to the install page
+			user.succeed(t, block+useClone(t))
 		case language == "sh":
 			user.succeed(t, block)
 		case language == "console":

@@ -7,12 +7,10 @@ import { open } from "../../wasm/npm/src/node/index.ts";
 import * as snippets from "../src/front/snippets";
 import { lunchRevisions } from "../src/shared/pictures";
 
-test.each([
-  [snippets.testDouble, "README.md"],
-  [snippets.startPlayground, "README.md"],
-  [snippets.addToModule, "docs/test/etcd-clients.md"],
-])("%s begins a line of %s", (snippet, guide) => {
-  expect(readFileSync(new URL(`../../${guide}`, import.meta.url), "utf8")).toContain(`\n${snippet}`);
+test("the one-line test is the README's", () => {
+  expect(readFileSync(new URL("../../README.md", import.meta.url), "utf8")).toContain(
+    `\n${snippets.testDouble}`,
+  );
 });
 
 test("the output has the hazard that the diagram retells, at the marked line", () => {

@@ -87,8 +87,14 @@ function resolverIn(folder: string, wanted: Set<string>): Resolver {
   };
 }
 
+/** Reads a guide, omitting the parts between `<!-- public -->` and `<!-- /public -->` while they wouldn't work. */
+function readMarkdown(path: string): string {
+  return isSourcePublic ? read(path) : read(path).replace(/^<!-- public -->$.*?^<!-- \/public -->$/gms, "");
+}
+
 function renderPath(path: string, wanted: Set<string>): Omit<DocsPage, "url"> {
-  if (extension(path) === "md") return renderMarkdown(read(path), resolverIn(posix.dirname(path), wanted));
+  if (extension(path) === "md")
+    return renderMarkdown(readMarkdown(path), resolverIn(posix.dirname(path), wanted));
 
   const isFolder = statSync(root + path).isDirectory();
   const description = `A ${isFolder ? "folder" : "file"} of Castaway's source code.`;

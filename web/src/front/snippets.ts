@@ -1,6 +1,7 @@
 // The code and output on the front page. test/front.test.ts keeps them true.
 import testOutput from "../../../etcdtest/internal/programs/testdata/front/output.txt?raw";
 import testFile from "../../../etcdtest/internal/programs/testdata/front/seat_test.go?raw";
+import { isSourcePublic, sourceUrl } from "../shared/source";
 
 export { testOutput };
 
@@ -21,9 +22,15 @@ export const requestLine = lines.findIndex((line) => line.includes("client.Txn("
 
 export const testDouble = "client := etcdtest.New(t).Client() // an empty etcd that stops when the test ends";
 
-export const addToModule = 'go mod edit -replace "github.com/castaway-kv/castaway=$HOME/castaway"';
+export const addToModule = isSourcePublic
+  ? "go get github.com/castaway-kv/castaway/etcdtest@latest"
+  : 'go mod edit -replace "github.com/castaway-kv/castaway=$HOME/castaway"';
 
-export const startPlayground = "make play";
+export const startPlayground = [
+  ...(isSourcePublic ? [`git clone ${sourceUrl} ~/castaway`] : []),
+  "cd ~/castaway",
+  "make play",
+];
 
 export const storeProgram = `import { open } from "castaway";
 

@@ -58,10 +58,11 @@ export function Testing() {
         </figure>
         <Console commands={["go test"]} output={testOutput} />
       </div>
-      <p>To try it on your code, point your module at a clone of Castaway:</p>
+      <p>To try it on your code, add Castaway to your module:</p>
       <Console commands={[addToModule]} />
       <NextSteps
         links={{
+          Install: docsUrl("install"),
           "Test a Go service": docsUrl("test/etcd-clients"),
           "Other languages": docsUrl("test/any-language"),
           "Your own Raft": docsUrl("teach/your-raft"),

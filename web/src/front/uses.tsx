@@ -109,13 +109,8 @@ function Store() {
 }
 
 function Setup() {
-  const clone = isSourcePublic ? [`git clone ${sourceUrl} && cd castaway`] : [];
   return (
-    <Section
-      topic="Setup"
-      claim="Run it on your machine."
-      aside={<Console commands={[...clone, startPlayground]} />}
-    >
+    <Section topic="Setup" claim="Run it on your machine." aside={<Console commands={startPlayground} />}>
       <p>
         In a clone of Castaway, one command builds this site and opens it. You’ll need Go, Node, git, and
         make.
