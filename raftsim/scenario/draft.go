@@ -111,8 +111,13 @@ func (d Draft) LastTime() unit.Time {
 func (d Draft) Description() string { return strings.Join(d.Heading, " ") }
 
 // Answer returns the caption that's marked with [AnswerComment], or false if there is none.
-func (d Draft) Answer() (Statement, bool) {
-	i := slices.IndexFunc(d.Timed, Statement.IsAnswer)
+func (d Draft) Answer() (Statement, bool) { return d.findTimed(Statement.IsAnswer) }
+
+// Proof returns the caption that's marked with [ProofComment], or false if there is none.
+func (d Draft) Proof() (Statement, bool) { return d.findTimed(Statement.IsProof) }
+
+func (d Draft) findTimed(matches func(Statement) bool) (Statement, bool) {
+	i := slices.IndexFunc(d.Timed, matches)
 	if i < 0 {
 		return Statement{}, false
 	}

@@ -37,6 +37,8 @@ type Statement struct {
 const (
 	// AnswerComment marks the caption that answers the question in the scenario's opening comment.
 	AnswerComment = "answer"
+	// ProofComment marks the caption whose moment proves that answer. The question's page shows it above the figure.
+	ProofComment = "proof"
 	// MoveComment marks an action by the lab's visitor, and TrafficComment one that pauses or resumes the workloads.
 	MoveComment    = "move"
 	TrafficComment = "traffic"
@@ -208,6 +210,9 @@ func (st Statement) IsFromShell() bool {
 
 // IsAnswer reports whether the line is the caption that answers the scenario's question.
 func (st Statement) IsAnswer() bool { return st.Caption != "" && st.Comment == AnswerComment }
+
+// IsProof reports whether the line is the caption that describes the proof of the scenario's answer.
+func (st Statement) IsProof() bool { return st.Caption != "" && st.Comment == ProofComment }
 
 // IsExpectation reports whether the line is an `expect` statement.
 func (st Statement) IsExpectation() bool { return st.Keyword == "expect" }

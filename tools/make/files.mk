@@ -15,7 +15,8 @@ PACKAGE_DEPENDENCIES := wasm/npm/node_modules/.package-lock.json
 
 SITE_MODULES := $(patsubst %,web/engine/%.wasm,castaway tasks terminal)
 STORE_MODULES := wasm/npm/modules/node.wasm wasm/npm/modules/go.js
-ENGINE := $(SITE_MODULES) $(STORE_MODULES) web/engine/wasm_exec.js web/engine/bugs web/engine/lessons
+ENGINE := $(SITE_MODULES) $(STORE_MODULES) web/engine/wasm_exec.js web/engine/bugs web/engine/lessons \
+	web/engine/questions
 SLIM := $(wildcard tools/slim/*.go) internal/goruntime/versions.txt
 
 # The engine has the version that castaway version shows. The other modules have none, so a commit leaves them unchanged.
@@ -28,9 +29,9 @@ bin/slim: FORCE
 
 link-wasm: bin/slim
 	$(Q)tools/scripts/for-wasm go build -buildvcs=false -ldflags='-s -w' -ldflags="./wasm=-s -w -X '$(VERSION)'" \
-		-o bin/wasm/ ./wasm ./wasm/{tasks,terminal,node}
+		-o bin/wasm/ ./wasm ./wasm/{tasks,terminal,node} ./wasm/internal/questionpage/record
 
-$(patsubst %,bin/wasm/%.wasm,castaway tasks terminal node): bin/wasm/%.wasm: link-wasm
+$(patsubst %,bin/wasm/%.wasm,castaway tasks terminal node record): bin/wasm/%.wasm: link-wasm
 	@linked=bin/wasm/$(*:castaway=wasm); cmp -s $$linked $@ || cp $$linked $@
 
 $(SITE_MODULES): web/engine/%: bin/wasm/% $(SLIM) | web/engine/wasm_exec.js
@@ -64,6 +65,13 @@ web/engine/bugs: bin/generators/bugsgen $(shell find examples/bugs) | web/engine
 web/engine/lessons: bin/generators/lessonsgen $(shell find examples/histories/puzzles) | web/engine/wasm_exec.js
 	@echo "build $@"
 	$(Q)rm -rf $@ $<.out && $< -pages $<.out && mv $<.out $@
+
+# Go's glue for Node has room for only a small environment.
+web/engine/questions: bin/wasm/record.wasm | web/engine/wasm_exec.js
+	@echo "build $@"
+	$(Q)rm -rf $@ $<.out && mkdir $<.out
+	$(Q)env -i "$$(node -p process.execPath)" "$$(go env GOROOT)/lib/wasm/wasm_exec_node.js" $< $<.out
+	$(Q)mv $<.out $@
 
 # The site.
 

@@ -37,6 +37,7 @@ var outputs = []output{
 	{"teach/internal/lessonsgen", "checker-page", []string{"CheckerPage"}},
 	{"raftsim/rule", "rule", []string{"Rule"}},
 	{"teach/internal/bugpage", "bug-page", []string{"Page"}},
+	{"wasm/internal/questionpage", "question-page", []string{"Page"}},
 	{"kv/figure", "figure", []string{"Store", "History", "Lanes", "Revisions"}},
 	{"teach/internal/interleave", "answer", []string{"Answer", "Blank", "Mistake"}},
 	{"teach/exercises", "exercise", []string{"Page", "Query", "Response"}},

@@ -85,7 +85,8 @@ func (l *lab) checkExpectations(text string) {
 }
 
 // completeQuestion plays a question, and returns the file that it should have. That file contains the requests that the
-// typed commands send, and its answer comes at the end of the run, as soon as the cluster is at rest.
+// typed commands send, and its answer comes at the end of the run, as soon as the cluster is at rest. So does
+// its proof, unless that was earlier.
 func (l *lab) completeQuestion(text string) string {
 	l.Helper()
 	written := l.draftOf(text)
@@ -94,13 +95,16 @@ func (l *lab) completeQuestion(text string) string {
 		l.Fatalf("no `say` line ends with # %s in\n%s", scenario.AnswerComment, text)
 	}
 
-	moves := written.Without(scenario.Statement.IsFromShell).Without(scenario.Statement.IsAnswer)
+	moves := written.Without(func(st scenario.Statement) bool { return st.IsFromShell() || st.IsAnswer() || st.IsProof() })
 	moves.Length = moves.LastTime()
 	l.must(protocol.Command{Kind: protocol.CmdOpen, Text: moves.String(), Time: second})
 	l.play(1000)
 
 	played := l.draftOf(l.run.Text())
 	played.Length = unit.Time(l.Time)
+	if proof, ok := written.Proof(); ok {
+		played = played.With(scenario.CaptionAt(min(proof.At, played.Length), proof.Caption).WithComment(proof.Comment))
+	}
 	return played.With(scenario.CaptionAt(played.Length, answer.Caption).WithComment(answer.Comment)).String()
 }
 

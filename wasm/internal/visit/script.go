@@ -127,7 +127,7 @@ func (s Script) withoutQuestion() Script {
 	if !s.hasAnswer() {
 		return s
 	}
-	draft := s.draft.Without(scenario.Statement.IsAnswer)
+	draft := s.draft.Without(scenario.Statement.IsAnswer).Without(scenario.Statement.IsProof)
 	draft.Heading = nil
 	draft.Length = Opening // the run has lasted as long as the answer needed
 	return s.changedTo(draft)

@@ -88,6 +88,9 @@ func (r *Run) addSteps(lines []scenario.Statement) {
 			r.lastStep().answerAt = l.At
 			continue
 		}
+		if l.IsProof() && r.script.hasAnswer() {
+			continue // it's a caption for the question's page, and not a step
+		}
 
 		isPreparation := !l.IsMove() && l.At <= prepared && l.Mark != scenario.PositionMark
 		if l.Caption != "" || (!isPreparation && r.hasTitle(l)) {
