@@ -35,6 +35,7 @@ export default defineConfig({
         index: "index.html",
         lab: "lab.html",
         learn: "learn.html",
+        questions: "questions.html",
         bugs: "bugs.html",
         lessons: "lessons.html",
         logs: "logs.html",

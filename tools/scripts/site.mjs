@@ -30,7 +30,7 @@ const hash = (code) => `'sha256-${createHash("sha256").update(code).digest("base
 function singleFile() {
   const script = inScript(text("web/dist-single/single.js"));
   const [, early] = /<script>([^]*?)<\/script>/.exec(text(join(dist, "index.html")));
-  const looks = ["front", "lab", "learn", "bugs", "lessons", "logs", "terminal"].map((page) => {
+  const looks = ["front", "lab", "learn", "questions", "bugs", "lessons", "logs", "terminal"].map((page) => {
     const style = text(asset(page === "front" ? "index-" : `${page}-`, ".css"));
     return [page, style.replaceAll("</style", "<\\/style")];
   });

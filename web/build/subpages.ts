@@ -10,7 +10,7 @@ export interface Subpage {
   description: string;
   /** What the search of the documentation finds it by, besides the description. Titles rarely name the topic. */
   search: { topic: string; text: string };
-  /** The content to show until the engine has loaded. */
+  /** The content to show until the script has run. */
   html: string;
 }
 
@@ -52,7 +52,7 @@ export function emitSubpages(): Plugin {
     async generateBundle(_, bundle) {
       const { subpages } = await loadPrerenderer();
       for (const subpage of subpages()) {
-        const parentName = subpage.page === "questions" ? "lab.html" : `${subpage.page}.html`;
+        const parentName = `${subpage.page}.html`;
         const parent = bundle[parentName];
         if (parent?.type !== "asset") throw new Error(`the build has no ${parentName}`);
         const source = subpageHtml(String(parent.source), subpage);

@@ -113,6 +113,8 @@ async function slowLine() {
     stop();
   };
 
+  for (const path of ["", "learn.html", "questions/split-brain.html", "bugs/commit-old-term.html"])
+    await measureContent(browser, path);
   await visit("", ".primary-button");
   await visit("lessons/cas-1-missing-pizza.html", "[data-move=send-Ann]");
   await visit("lessons/01-two-answers.html", "[data-target=Ann]", async (page) => {
@@ -121,6 +123,24 @@ async function slowLine() {
     report("lesson 1 answers its first move", await page.evaluate(() => performance.now()), "ms", 2000);
   });
   await browser.close();
+}
+
+/** Measures when a page shows its content on a slow line, and what it downloads before it reacts to clicks. */
+async function measureContent(browser, path) {
+  const { url, line, stop } = await serveSlowly(join(root, "web", "dist"));
+  const context = await browser.newContext({ serviceWorkers: "block" });
+  await context.route("**/*.wasm", () => {}); // the front page starts to download the engine once it's shown
+  const page = await context.newPage();
+  await page.goto(url + path, { waitUntil: "commit" });
+  const paint = await page.waitForFunction(
+    () => performance.getEntriesByName("first-contentful-paint")[0]?.startTime,
+  );
+  report(`content of /${path}`, await paint.jsonValue(), "ms", 2000);
+
+  await page.waitForLoadState("load");
+  report(`all of /${path} but the engine`, line.bytes / 1000, "kB", 200);
+  await context.close();
+  stop();
 }
 
 /** Opens a busy scenario of the given length, optionally at a given time, and calls measure. */

@@ -46,7 +46,7 @@ export const pictures = {
     size: [1280, 720],
     act: (page) => button(page, "S1, index 10: term 6, can still be lost").click(),
   },
-  bug: { url: "bugs/commit-old-term.html", size: [1100, 1000], to: ".rule" },
+  bug: { url: "bugs/commit-old-term.html", size: [1000, 1000], to: ".demo" },
   "raft-lesson": { url: "lessons/02-lost-write.html", size: [1100, 620] },
   exercise: {
     url: "lessons.html#exercise-counter",

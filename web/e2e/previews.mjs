@@ -4,7 +4,6 @@ import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { startBrowser } from "./browser.mjs";
-import { Playground } from "./playground.mjs";
 import { Site } from "./site.mjs";
 import { serveStatic } from "./static.mjs";
 
@@ -35,40 +34,29 @@ export async function frontPreview(browser, url, path) {
   await page.context().close();
 }
 
-async function bugPreview(browser, url, path) {
-  const page = await openFigure(browser, url, 1.4);
-  await page.addStyleTag({ content: ".steps, .rule { display: none !important }" });
-  await page.waitForSelector(".stack > .shown");
+/** Captures the title and the figure of a bug or a question. */
+async function articlePreview(browser, url, path) {
+  const page = await openFigure(browser, url, 1.25);
+  await page.addStyleTag({
+    content: ".demo { display: block !important } .demo > :not(.stack) { display: none }",
+  });
+  await page.waitForLoadState("networkidle"); // the script lays the figure out for this size
   await page.screenshot({ path });
   await page.context().close();
-}
-
-/** Captures the lab when it has answered a question. */
-async function questionPreview(browser, url, path) {
-  const context = await browser.newContext({
-    viewport: { width, height },
-    colorScheme: "light",
-    serviceWorkers: "block",
-    bypassCSP: true, // for the style below
-  });
-  const lab = await new Playground(await context.newPage()).open(url);
-  const controls = ".site-header, .site-footer, .rules, .controls, .command-line, .offers, .title button";
-  await lab.page.addStyleTag({
-    content: `${controls} { display: none !important } .lab { padding-top: 1rem }`,
-  });
-  await lab.rest();
-  await lab.page.screenshot({ path, animations: "disabled" });
-  await context.close();
 }
 
 if (process.argv[1] === fileURLToPath(import.meta.url)) {
   const folder = process.argv[2];
   const site = await serveStatic(folder);
   const browser = await startBrowser({ manualClock: true });
-  for (const [kind, preview] of Object.entries({ bugs: bugPreview, questions: questionPreview })) {
+  for (const kind of ["bugs", "questions"]) {
     const pages = readdirSync(join(folder, kind)).filter((name) => name.endsWith(".html"));
     for (const name of pages)
-      await preview(browser, `${site.url}${kind}/${name}`, join(folder, kind, name.replace(/html$/, "png")));
+      await articlePreview(
+        browser,
+        `${site.url}${kind}/${name}`,
+        join(folder, kind, name.replace(/html$/, "png")),
+      );
     console.log(`${join(folder, kind)}: ${pages.length} pictures`);
   }
   await browser.close();

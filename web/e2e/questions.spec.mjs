@@ -1,10 +1,10 @@
-// The lab's questions, and their pages.
+// The questions in the lab. articles.spec.mjs tests their own pages.
 import { audit, expect, main, sweep, test } from "./fixtures.mjs";
 
 const title = (page) => page.getByRole("heading", { level: 1 });
 
-test("a question's page plays it, and then hands over", main, async ({ page, p, other }) => {
-  await p.open("questions/failover.html");
+test("the lab plays a question, and then hands over", main, async ({ page, p, other }) => {
+  await p.open("lab.html#q=failover");
   await expect(title(page)).toHaveText("What happens when the leader crashes?");
   await expect(page.locator(".answer")).toHaveCount(0);
   await p.rest();

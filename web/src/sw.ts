@@ -149,7 +149,6 @@ function redirectToParent(url: string): Response | undefined {
   if (!name) return undefined;
 
   const { search, hash } = new URL(url);
-  if (page === "questions") return Response.redirect(`${root}lab.html${search}${hash || `#q=${name}`}`);
   const params = hash.replace(/^[^&]*/, "");
   return Response.redirect(`${root}${page}.html${search}#${name}${params}`);
 }

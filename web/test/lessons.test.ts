@@ -36,6 +36,11 @@ it("lesson URLs resolve in the single-file build", () => {
   expect(pageOf("", "#lessons/07-leftover")).toBe("lessons");
   expect(pageOf("", "#lessons/")).toBe("lessons");
   expect(pageOf("", "#learn/bugs")).toBe("learn");
+  expect(pageOf("", "#questions/odd")).toBe("questions");
+  for (const hash of ["#lab", "#q=odd", "#s=2.abc&at=1s", "#file", "#live=abc"])
+    expect(pageOf("", hash)).toBe("lab");
+  expect(pageOf("?embed=cluster", "")).toBe("lab");
+  expect(pageOf("?utm_source=mail", "#install")).toBe("front");
 });
 
 describe("the place in a Raft lesson", () => {

@@ -21,6 +21,6 @@ test("each scenario in examples/questions has a page with its question and its a
     expect(answer).toMatch(/\.$/);
     expect(html).toContain(`<meta property="og:title" content="${title}" />`);
     expect(html).toContain(`<meta property="og:description" content="${answer}" />`);
-    expect(html).toContain(`<p>${answer}</p>`);
+    expect(html).toContain(`<p class="summary">${answer}</p>`);
   }
 });

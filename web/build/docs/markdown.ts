@@ -28,7 +28,7 @@ export function renderMarkdown(source: string, resolver: Resolver): Omit<DocsPag
       link({ href, tokens }) {
         const url = escapeHtml(resolver.url(href));
         const text = this.parser.parseInline(tokens);
-        const hint = href.endsWith(".scenario") ? ' title="Open in the lab"' : "";
+        const hint = url.includes("lab.html#s=") ? ' title="Open in the lab"' : "";
         return url ? `<a href="${url}"${hint}>${text}</a>` : text;
       },
       image({ href, text }) {

@@ -26,6 +26,8 @@ const ownPages: [RegExp, string][] = [
   [/^docs$/, "./docs/index.html"],
   [/^examples\/bugs$/, "./learn.html#bugs"],
   [/^examples\/bugs\/(.*)\.md$/, "./bugs/$1.html"],
+  [/^examples\/questions$/, "./learn.html#questions"],
+  [/^examples\/questions\/(.*)\.scenario$/, "./questions/$1.html"],
   [/^teach\/lessons\/en\/(.*)\.md$/, "./lessons/$1.html"],
   [/^teach\/exercises\/(cas-.*)\.task$/, "./lessons/$1.html"],
 ];
@@ -73,9 +75,9 @@ function resolverIn(folder: string, wanted: Set<string>): Resolver {
       const path = /^(#|\w+:)/.test(href) ? undefined : find(href);
       if (!path) return href;
 
-      if (extension(path) === "scenario") return labUrl(read(path));
       const ownPage = ownPages.find(([pattern]) => pattern.test(path));
       if (ownPage) return path.replace(...ownPage);
+      if (extension(path) === "scenario") return labUrl(read(path));
 
       wanted.add(path);
       return urlOf(path) + (extension(path) === "md" ? href.replace(/^[^#]*/, "") : "");

@@ -37,7 +37,7 @@ export function emitDocs(): Plugin {
 const subpageKinds = {
   bugs: { kind: "bug", page: "Known bug" },
   lessons: { kind: "lesson", page: "Lesson" },
-  questions: { kind: "question", page: "Question in the lab" },
+  questions: { kind: "question", page: "Question" },
 } as const;
 
 function subpageEntry({ page, name, title, description, search }: Subpage): SearchEntry {

@@ -1,33 +1,18 @@
-import { render } from "preact";
+import { loadRecordings } from "../articles/recordings";
+import { startArticles } from "../articles/start";
 import type { Page } from "../engine/bug-page";
-import { LoadFailure, replayEarlyClick } from "../shared/loading";
-import { NotFound } from "../shared/message-page";
-import { registerServiceWorker } from "../shared/offline";
-import { applyFigureOnly, currentSubpage, pageUrl } from "../shared/site";
-import { applyTheme } from "../shared/theme";
-import { BugPage } from "./page";
+import { BugPage, relatedBugs } from "./page";
+import { narratives } from "./texts";
 
-/** Loaders of the pages' data, which teach/internal/bugsgen writes during the build. */
-const pages = import.meta.glob<Page>("../../engine/bugs/*.json", { import: "default" });
+/** teach/internal/bugsgen writes these files during the build. */
+const recordings = import.meta.glob<Page>("../../engine/bugs/*.json", { import: "default" });
 
-/** Renders into `root` the page of the known bug that the URL names. Without a name, it forwards to Learn. */
 export function startBugs(root: HTMLElement): void {
-  applyTheme();
-  applyFigureOnly();
-  const show = async () => {
-    const name = currentSubpage("bugs");
-    if (name === "") return location.replace(pageUrl("learn", "bugs"));
+  startArticles(root, "bugs", async (name) => {
+    const bug = narratives.find((b) => b.name === name);
+    if (!bug) return undefined;
 
-    const page = await pages[`../../engine/bugs/${name}.json`]?.();
-    if (name !== currentSubpage("bugs")) return; // the reader has moved on meanwhile
-    document.title = `${page?.title ?? "Bugs"} · Castaway`;
-    render(
-      page ? <BugPage key={name} name={name} page={page} /> : <NotFound kind="known bug" name={name} />,
-      root,
-    );
-    replayEarlyClick();
-  };
-  const onFailure = () => render(<LoadFailure />, root);
-  addEventListener("hashchange", () => void show().then(() => scrollTo(0, 0), onFailure));
-  show().then(registerServiceWorker, onFailure);
+    const pageOf = await loadRecordings(recordings, [bug, ...relatedBugs(bug)]);
+    return { title: bug.title, page: <BugPage bug={bug} pageOf={pageOf} /> };
+  });
 }

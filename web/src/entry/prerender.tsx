@@ -1,14 +1,15 @@
 import { renderToString } from "preact-render-to-string";
 import type { Subpage } from "../../build/subpages";
+import { byName } from "../articles/recordings";
 import { BugPage } from "../bugs/page";
 import { narratives } from "../bugs/texts";
 import { DocsLayout } from "../docs/layout";
 import type { DocsPage, NavSection } from "../docs/types";
 import type { Page } from "../engine/bug-page";
 import type { Page as TaskData } from "../engine/exercise";
+import type { Page as QuestionData } from "../engine/question-page";
 import type { Page as RaftPage } from "../engine/raft-page";
 import { FrontPage } from "../front/front";
-import { Loading } from "../lab/loading";
 import { type Question, questions } from "../lab/questions";
 import { LearnPage } from "../learn/page";
 import { TaskPage } from "../lessons/cas/page";
@@ -18,6 +19,7 @@ import { lessons } from "../lessons/lessons";
 import { RaftLesson } from "../lessons/raft/page";
 import type { LessonText, TaskEntry } from "../lessons/text-types";
 import { tasks } from "../lessons/texts";
+import { QuestionPage } from "../questions/page";
 import type { Span } from "../shared/prose";
 
 /** Returns the initial content of an HTML file, or "" if only its script can decide what it shows. */
@@ -43,6 +45,10 @@ export function subpages(): Subpage[] {
   ];
 }
 
+const questionPageOf = byName(
+  import.meta.glob<QuestionData>("../../engine/questions/*.json", { import: "default", eager: true }),
+);
+
 function questionSubpage(question: Question): Subpage {
   return {
     page: "questions",
@@ -50,7 +56,7 @@ function questionSubpage(question: Question): Subpage {
     title: question.title,
     description: question.answer,
     search: { topic: "", text: `${question.name} ${question.topic.title}` },
-    html: renderToString(<Loading question={question} />),
+    html: renderToString(<QuestionPage question={question} pageOf={questionPageOf} />),
   };
 }
 
@@ -68,14 +74,15 @@ function checkerSubpage(): Subpage {
 
 const plainText = (spans: readonly Span[]) => spans.map((span) => span.text).join("");
 
-/** The data of all bug pages, by path. A browser loads only the one that it shows. */
-const bugPages = import.meta.glob<Page>("../../engine/bugs/*.json", { import: "default", eager: true });
+const bugPageOf = byName(
+  import.meta.glob<Page>("../../engine/bugs/*.json", { import: "default", eager: true }),
+);
 
 /** Prerenders one page for each known bug. */
 function bugSubpages(): Subpage[] {
-  return narratives.map(({ name, title, violation }) => {
-    const page = bugPages[`../../engine/bugs/${name}.json`];
-    if (!page) throw new Error(`the page of ${name} is missing: run make web/engine/bugs`);
+  return narratives.map((bug) => {
+    const { name, title, violation } = bug;
+    const page = bugPageOf(name);
     return {
       page: "bugs",
       name,
@@ -85,7 +92,7 @@ function bugSubpages(): Subpage[] {
         topic: name,
         text: `Wrong: ${plainText(page.wrong.rule)} Right: ${plainText(page.right.rule)}`,
       },
-      html: renderToString(<BugPage name={name} page={page} />),
+      html: renderToString(<BugPage bug={bug} pageOf={bugPageOf} />),
     };
   });
 }

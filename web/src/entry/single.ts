@@ -6,6 +6,7 @@ import { startLab } from "../lab/start";
 import { startLearn } from "../learn/start";
 import { startLessons } from "../lessons/start";
 import { startLogs } from "../logs/start";
+import { startQuestions } from "../questions/start";
 import { currentPage, currentSubpage, pageOf, rootElement } from "../shared/site";
 import { startTerminal } from "../terminal/start";
 
@@ -18,6 +19,7 @@ const start = {
   front: startFront,
   lab: startLab,
   learn: startLearn,
+  questions: startQuestions,
   bugs: startBugs,
   lessons: startLessons,
   logs: startLogs,

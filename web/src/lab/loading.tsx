@@ -5,7 +5,7 @@ import { urlParams } from "./url-params";
 
 const pastime = questions.find(({ name }) => name === "split-brain");
 
-/** What the lab shows until its engine has arrived. The HTML of a question's page has this too. */
+/** What the lab shows until its engine has arrived. */
 export function Loading({ question }: { question: Question | undefined }) {
   return (
     <>
@@ -14,7 +14,7 @@ export function Loading({ question }: { question: Question | undefined }) {
         <h1>{question?.title ?? "The lab is starting …"}</h1>
         {question && <p>{question.answer}</p>}
         <label class="soft">
-          Loading the simulator <progress value={import.meta.env.SSR ? 0 : downloadProgress.value} />
+          Loading the simulator <progress value={downloadProgress.value} />
         </label>
         {!question && !urlParams.embed && (
           <p>

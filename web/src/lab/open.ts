@@ -4,7 +4,6 @@ import { isSingleFile } from "../engine/load";
 import type { Command } from "../engine/types";
 import { toBase64 } from "../shared/base64";
 import { formatProblem, type Player } from "../shared/player";
-import { prerenderedSubpage } from "../shared/site";
 import { bugSearch } from "./bug-search";
 import { questions } from "./questions";
 import { pendingSwitches, type SavedVisit, saveVisit, setOpened } from "./saved-visit";
@@ -93,9 +92,9 @@ export async function returnToRun(player: Player, saved: SavedVisit | undefined)
   else if (view.value === "Many runs") view.value = "Cluster";
 }
 
-/** Removes the run from the address. The single file and the page of a question need a fragment that says "the lab". */
+/** Removes the run from the address. The single file needs a fragment that says "the lab". */
 export function clearAddress(): void {
-  setFragment(isSingleFile() || prerenderedSubpage() ? "#lab" : "");
+  setFragment(isSingleFile() ? "#lab" : "");
 }
 
 function setFragment(fragment: string): void {
@@ -110,16 +109,16 @@ export async function replaceRun(player: Player, command: Command, source?: stri
   return isOpen;
 }
 
-/** Plays a question from its start, and returns whether there is one of that name. */
-export async function openQuestion(player: Player, name: string): Promise<boolean> {
+/** Plays a question from its start, or pauses it at the time `at`. Returns whether there is one of that name. */
+export async function openQuestion(player: Player, name: string, at: number | null = null): Promise<boolean> {
   const question = questions.find((q) => q.name === name);
   if (!question) {
     player.notice.value = `There is no question “${name.slice(0, 40)}”.`;
     return false;
   }
 
-  const isOpen = await openRun(player, { kind: "open", text: question.scenario });
-  if (isOpen) setFragment(name === prerenderedSubpage() ? "" : `#q=${name}`);
+  const isOpen = await openRun(player, { kind: "open", text: question.scenario, ...(at && { time: at }) });
+  if (isOpen && at === null) setFragment(`#q=${name}`);
   return isOpen;
 }
 

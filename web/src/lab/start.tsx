@@ -10,7 +10,6 @@ import { typed } from "./command-line";
 import { handleKey } from "./keys";
 import { LiveCluster } from "./live-cluster";
 import { openExample, openLink, openQuestion, openRun, resume } from "./open";
-import { questionInAddress } from "./question-menu";
 import { questions } from "./questions";
 import { hasGoals, lastVisit, type SavedVisit, savedVisits, startAutosave } from "./saved-visit";
 import { onStage, storeMember, type View, view } from "./state";
@@ -42,8 +41,8 @@ export function startLab(root: HTMLElement): void {
 
   // Pasting a link into the address bar changes only the fragment, so the page does not reload.
   addEventListener("hashchange", () => {
-    const { link, live, question, attack } = parseUrlParams(location.search, location.hash);
-    if (question !== "") void openQuestion(player, question);
+    const { link, live, question, attack, at } = parseUrlParams(location.search, location.hash);
+    if (question !== "") void openQuestion(player, question, at);
     if (attack !== "") void openExample(player, attack);
     if (link !== "") void openLink(player);
     if (live !== "") void new LiveCluster(player, live).open();
@@ -73,16 +72,15 @@ async function openFirstRun(player: Player): Promise<void> {
  * began there goes on.
  */
 async function openAddress(player: Player, saved: SavedVisit | undefined): Promise<boolean> {
-  const { link, live, attack, file, at, measure, isOwn } = urlParams;
+  const { link, live, attack, question, file, at, measure, isOwn } = urlParams;
   if (live !== "") return new LiveCluster(player, live).open();
   if (attack !== "") return openExample(player, attack);
 
-  const question = questionInAddress();
   if (question !== "") {
     // Somebody who follows the link wants to see the answer, even if they have changed this question before.
     const origin = questions.find((q) => q.name === question)?.scenario;
     const goesOn = saved?.visit.isChanged && saved.visit.origin === origin && isRevisit();
-    return (goesOn && (await resume(player, saved))) || openQuestion(player, question);
+    return (goesOn && (await resume(player, saved))) || openQuestion(player, question, at);
   }
 
   const response = file ? await fetch(new URL("run.scenario", document.baseURI)) : null;

@@ -1,9 +1,7 @@
-import { type Narrative, narratives } from "../bugs/texts";
+import { BugPicture } from "../bugs/picture";
+import { groups, type Narrative, narratives } from "../bugs/texts";
 import type { Page } from "../engine/bug-page";
-import { symptoms } from "../engine/bugs";
 import { sources } from "../engine/sources";
-import { SmallLogs } from "../shared/figure/logs";
-import { ClusterPicture, Picture } from "../shared/pictures";
 import { pageUrl } from "../shared/site";
 
 /** The pages of the bugs that illustrate the symptoms, one for each. */
@@ -24,12 +22,8 @@ export function KnownBugs() {
         {reported.length} of them.
       </p>
       <div class="symptoms">
-        {symptoms.map(({ title, properties }) => (
-          <Symptom
-            key={title}
-            title={title}
-            bugs={narratives.filter((bug) => properties.includes(bug.violates))}
-          />
+        {groups.map(({ title, bugs }) => (
+          <Symptom key={title} title={title} bugs={bugs} />
         ))}
       </div>
     </section>
@@ -41,7 +35,7 @@ function Symptom({ title, bugs }: { title: string; bugs: Narrative[] }) {
   return (
     <details>
       <summary>
-        {cover && <Violation page={cover} />}
+        {cover && <BugPicture page={cover} />}
         <span>
           <b>{title}</b> {cover?.title}, and {bugs.length - 1} more
         </span>
@@ -55,18 +49,4 @@ function Symptom({ title, bugs }: { title: string; bugs: Narrative[] }) {
       </ul>
     </details>
   );
-}
-
-/** The last step of a bug's run, without its notes. */
-function Violation({ page }: { page: Page }) {
-  const { members = [], marks = [] } = page.wrong.steps.at(-1) ?? {};
-  if (page.figure === "logs") {
-    return (
-      <Picture>
-        <SmallLogs rows={members} marks={marks} focus={page.focus} />
-      </Picture>
-    );
-  }
-  const cluster = { members: members.map(({ id, name, role }) => ({ id, name, role })) };
-  return <ClusterPicture cluster={cluster} width={150} height={112} />;
 }

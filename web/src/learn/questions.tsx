@@ -1,14 +1,18 @@
-import { questions, topics } from "../lab/questions";
-import { LockPicture, NoQuorumPicture, RevisionsPicture, SplitPicture } from "../shared/pictures";
-import { questionUrl } from "../shared/site";
+import type { Page } from "../engine/question-page";
+import { type Question, questions, topics } from "../lab/questions";
+import { QuestionPicture } from "../questions/picture";
+import { pageUrl } from "../shared/site";
 
-/** Each topic gets the picture of one of its questions. */
-const pictures = {
-  "split-brain": <SplitPicture />,
-  "no-quorum": <NoQuorumPicture />,
-  revisions: <RevisionsPicture width={250} />,
-  "lost-lock": <LockPicture />,
-};
+/** The recordings of the questions that illustrate the topics, one for each. */
+const covers = import.meta.glob<Page>("../../engine/questions/{split-brain,no-quorum,revisions,race}.json", {
+  import: "default",
+  eager: true,
+});
+
+function coverOf({ name, isAboutStore }: Question) {
+  const page = covers[`../../engine/questions/${name}.json`];
+  return page && <QuestionPicture page={page} isAboutStore={isAboutStore} />;
+}
 
 export function Questions() {
   return (
@@ -18,17 +22,14 @@ export function Questions() {
       <div class="tiles topics">
         {topics.map((topic) => {
           const own = questions.filter((question) => question.topic === topic);
-          const cover = Object.entries(pictures).find(([name]) =>
-            own.some((question) => question.name === name),
-          );
           return (
             <section key={topic.title} class="tile">
-              {cover?.[1]}
+              {own.map(coverOf).find(Boolean)}
               <h3>{topic.title}</h3>
               <ul class="links">
                 {own.map(({ name, title }) => (
                   <li key={name}>
-                    <a href={questionUrl(name)}>{title}</a>
+                    <a href={pageUrl("questions", name)}>{title}</a>
                   </li>
                 ))}
               </ul>

@@ -56,7 +56,7 @@ export function startLessons(root: HTMLElement): void {
         render(<CheckerLesson key={hash} saved={savedPlace(name, link)} />, root);
       });
     else if (name === "") location.replace(pageUrl("learn"));
-    else if (!text) render(<NotFound kind="lesson" name={name} />, root);
+    else if (!text) render(<NotFound section="lessons" name={name} />, root);
     else
       await whenLoaded(pages[`../../engine/lessons/${text.name}.json`]?.(), (page) =>
         showRaftLesson(text, page, link, root),

@@ -13,8 +13,11 @@ export function MessagePage({ children }: { children: ComponentChildren }) {
   );
 }
 
-/** The page for a link that names a lesson or a bug that doesn't exist. */
-export function NotFound({ kind, name }: { kind: "lesson" | "known bug"; name: string }) {
+const kinds = { lessons: "lesson", questions: "question", bugs: "known bug" };
+
+/** The page for a link that names a lesson, a question, or a bug that doesn't exist. */
+export function NotFound({ section, name }: { section: keyof typeof kinds; name: string }) {
+  const kind = kinds[section];
   return (
     <MessagePage>
       <div role="alert">
@@ -23,7 +26,7 @@ export function NotFound({ kind, name }: { kind: "lesson" | "known bug"; name: s
         </h1>
         <p>
           The link might be mistyped or outdated. You’ll find{" "}
-          <a href={pageUrl("learn", kind === "lesson" ? "" : "bugs")}>all {kind}s</a> under Learn.
+          <a href={pageUrl("learn", section === "lessons" ? "" : section)}>all {kind}s</a> under Learn.
         </p>
       </div>
     </MessagePage>

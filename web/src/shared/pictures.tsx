@@ -45,16 +45,6 @@ export const splitSides = [
   { members: [3, 4, 5], running: 3, voters: 5, hasQuorum: true },
 ];
 
-export function SplitPicture() {
-  const members = membersWith(["leader", "follower", "leader", "follower", "follower"]);
-  return <ClusterPicture cluster={{ members, sides: splitSides }} width={250} height={150} />;
-}
-
-export function NoQuorumPicture() {
-  const members = membersWith(["leader", "down", "down"]);
-  return <ClusterPicture cluster={{ members }} width={250} height={150} />;
-}
-
 export function Person(props: {
   name: string;
   tone: Tone;
@@ -81,19 +71,6 @@ export function CompareAndSwapPicture() {
       />
       <Person name="Bob" tone="vote" mood="calm">
         was told no
-      </Person>
-    </Picture>
-  );
-}
-
-export function LockPicture() {
-  return (
-    <Picture>
-      <Person name="Ann" tone="request" mood="paused">
-        is paused
-      </Person>
-      <Person name="Bob" tone="yes" mood="happy">
-        holds the lock
       </Person>
     </Picture>
   );

@@ -1,23 +1,31 @@
 import { isSingleFile } from "../engine/load";
 
 /** The pages of the site. */
-export type Page = "front" | "lab" | "learn" | "bugs" | "lessons" | "logs" | "terminal";
+export type Page = "front" | "lab" | "learn" | "questions" | "bugs" | "lessons" | "logs" | "terminal";
 
 /** The query string that hides everything but a page's figure, for embedding. */
 const figureOnlyQuery = "?figure";
 
+/** The parameters that the lab takes from a query. lab/url-params.ts parses them. */
+const labParams = ["embed", "at", "keys", "hide", "goal", "stage", "measure", "seeds"];
+
 /**
- * Returns the page that a URL's query (`search`) and fragment (`hash`) select. URLs with a run or other
- * parameters go to the lab, so that a run's link can follow the address of the site or of the single file.
+ * Whether a URL's query (`search`) or fragment (`hash`) is meant for the lab. A section's name isn't, and neither is a
+ * tracking parameter that another site has added.
+ */
+export function isLabAddress(search: string, hash: string): boolean {
+  const query = new URLSearchParams(search);
+  return /^#((lab|file)(&|$)|\w+=)/.test(hash) || labParams.some((name) => query.has(name));
+}
+
+/**
+ * Returns the page that a URL's query and fragment select. A run's link can follow the address of the site or of the
+ * single file, so this sends it to the lab.
  */
 export function pageOf(search: string, hash: string): Page {
-  if (hash.startsWith("#bugs")) return "bugs";
-  if (hash.startsWith("#learn")) return "learn";
-  if (hash.startsWith("#lessons")) return "lessons";
-  if (hash.startsWith("#logs")) return "logs";
-  if (hash.startsWith("#terminal")) return "terminal";
-  const plain = search === "" || search === figureOnlyQuery;
-  return plain && (hash === "" || hash === "#" || hash === "#test") ? "front" : "lab";
+  const pages = ["bugs", "learn", "lessons", "logs", "questions", "terminal"] as const;
+  const named = pages.find((page) => hash.startsWith(`#${page}`));
+  return named ?? (isLabAddress(search, hash) ? "lab" : "front");
 }
 
 /** The page that the current URL's query and fragment refer to. */
@@ -29,28 +37,24 @@ export function prerenderedSubpage(): string | undefined {
   return typeof document === "undefined" ? undefined : document.documentElement.dataset.part;
 }
 
-/** Returns the name of the bug or lesson in the current URL, "" for none. */
+/** Returns the name of the bug, lesson, or question in the current URL, "" for none. */
 export function currentSubpage(page: Page): string {
   return prerenderedSubpage() ?? location.hash.replace("#", "").replace(RegExp(`^${page}(/|$)`), "");
 }
 
-/** Returns the URL of a page, or of an item on it: a run, a bug, a lesson, or a section. */
+/** Returns the URL of a page, or of an item on it: a run, a bug, a lesson, a question, or a section. */
 export function pageUrl(to: Page, item = ""): string {
-  const hasSubpages = to === "bugs" || to === "lessons";
+  const hasSubpages = to === "bugs" || to === "lessons" || to === "questions";
   if (isSingleFile()) {
     return to === "front" || to === "lab" ? `#${item || (to === "lab" ? "lab" : "")}` : `#${to}/${item}`;
   }
   const base = prerenderedSubpage() ? "../" : "./";
-  // The development server does not generate pages for individual bugs and lessons.
+  // The development server does not generate pages for individual bugs, lessons, and questions.
   if (hasSubpages && item && import.meta.env.PROD) return `${base}${to}/${item}.html`;
   return `${base}${to === "front" ? "" : `${to}.html`}${item && `#${item}`}`;
 }
 
-/** Returns the URL of a question's own page. The single file and the development server have only the lab. */
-export function questionUrl(name: string): string {
-  if (isSingleFile() || !import.meta.env.PROD) return pageUrl("lab", `q=${name}`);
-  return `${pageUrl("front")}questions/${name}.html`;
-}
+export const questionUrl = (name: string) => pageUrl("questions", name);
 
 /** Returns the URL for a link in a lesson's Markdown. A link to the file of a question or a task opens its page. */
 export function linkUrl(link: string): string {

@@ -13,7 +13,7 @@ export function LanesFigure({ lanes }: { lanes: Lanes }) {
   const hatch = useId();
   return (
     <div class="k-drawing" ref={ref}>
-      <svg role="img" aria-label={lanes.description} height={height}>
+      <svg role="img" aria-label={lanes.description} height={height} viewBox={`0 0 ${width} ${height}`}>
         <pattern id={hatch} width="8" height="8" patternUnits="userSpaceOnUse" patternTransform="rotate(45)">
           <path class="k-hatch" d="M4 0v8" />
         </pattern>

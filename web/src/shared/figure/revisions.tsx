@@ -104,7 +104,7 @@ export function RevisionsFigure(props: Props) {
         role="img"
         aria-label={describe(revisions, lanes)}
         height={height}
-        viewBox={props.width ? `0 0 ${props.width} ${height}` : undefined}
+        viewBox={`0 0 ${wholeWidth} ${height}`}
       >
         {compacted >= first && (
           <>

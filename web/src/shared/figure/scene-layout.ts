@@ -95,7 +95,20 @@ export function layOutScene(
 /** Below this width, the lab's cards stand above the members instead of beside them. lab/stage.css has their sizes. */
 export const narrowStage = 720;
 
-/** Lays out a running cluster. It has no logs, and leaves room for the cards with those names. */
+/** Returns the size of the cards. In the lab they have buttons, whereas in a still they have a row for a request. */
+function stageCards(stageWidth: number, isStill: boolean) {
+  const isNarrow = stageWidth < narrowStage;
+  const hasFaces = !(isStill && isNarrow);
+  const fontSize = isStill && hasFaces ? 15 : 12.5;
+  const width = isNarrow ? Math.min(220, stageWidth / 2 - 4) : isStill ? 192 : 176;
+  const height = isStill ? cardHeight(1, fontSize, hasFaces) : isNarrow ? 66 : 156;
+  return { card: { width, height }, fontSize, hasFaces };
+}
+
+/**
+ * Lays out a running cluster, or a still of one. It has no logs, and leaves room for the cards with those names. A
+ * still has `cluster.clients` to fill them, while the lab draws its own.
+ */
 export function layOutStage(
   cluster: Cluster,
   cards: readonly string[],
@@ -103,7 +116,7 @@ export function layOutStage(
   height: number,
 ): SceneLayout {
   const isNarrow = width < narrowStage;
-  const card = isNarrow ? { width: Math.min(220, width / 2 - 4), height: 66 } : { width: 176, height: 156 };
+  const { card, fontSize, hasFaces } = stageCards(width, cluster.clients !== undefined);
   const shapes = new Map<string, Shape>(
     cards.map((name, i) => [
       name,
@@ -131,7 +144,7 @@ export function layOutStage(
   for (const [i, at] of place().entries()) shapes.set(`S${groups.flat()[i]}`, circleAt(at, radius));
 
   const router = new Router(shapes, width, height, 4);
-  return { router, fontSize: 12.5, hasFaces: true, hasTable: false, ...(cluster.sides && { sides }) };
+  return { router, fontSize, hasFaces, hasTable: false, ...(cluster.sides && { sides }) };
 }
 
 /** Gives each group a strip of `room`, on the side where its members have stood before. */
