@@ -15,7 +15,7 @@ import (
 )
 
 // The offsets and numbers that slim uses are those in the source of the installed Go. If this test
-// fails after an update of Go, see docs/internals/decisions/0008-slim-wasm-engine.md.
+// fails after an update of Go, see the package comment.
 func TestLayout(t *testing.T) {
 	goruntime.SkipIfUnknown(t)
 	native := build.Default

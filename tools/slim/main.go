@@ -1,9 +1,15 @@
 // Command slim makes the engine's WebAssembly file smaller to download. It removes data that Go's
 // runtime needs only to print stack traces, merges the data segments, and shortens the code.
 //
-// It relies on tables inside Go's linker output. With a release of Go that it does not know,
-// slim copies the file unchanged and says so. docs/internals/decisions/0008-slim-wasm-engine.md explains why it
-// exists and how to update it.
+// docs/internals/decisions.md explains why we use it instead of an existing tool.
+//
+// It relies on the function table, runtime.moduledata, the data segments, and the code that the compiler generates for
+// calls, none of which Go keeps stable. With a Go release that isn't in internal/goruntime/versions.txt, slim prints a
+// warning and copies the file unchanged, which still works but is larger.
+//
+// To support a new release, add it to that list. go test ./tools/slim then reports each offset or constant in
+// pclntab.go and funcdata.go that differs from Go's source, and go test ./wasm compares the hashes of all examples on
+// the slimmed engine. If slim becomes too much work, delete it and have the Makefile copy the file instead.
 package main
 
 import (
@@ -44,7 +50,7 @@ func run(inPath, outPath string, log io.Writer) error {
 	if err != nil {
 		slim = module
 		_, _ = fmt.Fprintf(log, "slim: warning: leaving the engine unchanged, %.1f MB to download: %v "+
-			"(see docs/internals/decisions/0008-slim-wasm-engine.md)\n",
+			"(see go doc ./tools/slim)\n",
 			float64(gzipSize(module))/1e6, err)
 	}
 	return os.WriteFile(outPath, slim, 0o644)

@@ -10,7 +10,7 @@ async function renderSite(isSourcePublic: boolean) {
   const { SiteHeader } = await import("../src/shared/site-header");
   const { addToModule, startPlayground } = await import("../src/front/snippets");
 
-  const guides = renderDocs().pages.filter(({ url }) => !/\/(source|decisions)\//.test(url));
+  const guides = renderDocs().pages.filter(({ url }) => !url.includes("/source/"));
   const textOf = ({ sections }: (typeof guides)[number]) => sections.map(({ text }) => text).join(" ");
   return {
     frontCommands: [addToModule, ...startPlayground],

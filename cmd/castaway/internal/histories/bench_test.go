@@ -19,7 +19,7 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 )
 
-// BenchmarkAgainstPorcupine runs both checkers on recorded histories; see decision 0016. Compare them with
+// BenchmarkAgainstPorcupine runs both checkers on recorded histories (see docs/internals/decisions.md). Compare with
 // benchstat -col /checker. To add files of your own, set HISTORY_FILES to a pattern and HISTORY_MODEL to their model.
 func BenchmarkAgainstPorcupine(b *testing.B) {
 	dir := must(exec.Command("go", "list", "-m", "-f", "{{.Dir}}", "github.com/anishathalye/porcupine").Output())
