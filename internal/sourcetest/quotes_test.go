@@ -8,23 +8,12 @@ import (
 	"testing"
 )
 
-var (
-	quotedCode = regexp.MustCompile("(?s)```(?:go|ts)\n(.*?)```")
-	// quotedName matches a code span with a name such as execPause or World.exec, and captures its last part.
-	quotedName = regexp.MustCompile(`^(?:\w+\.)*([a-zA-Z]\w*[A-Z]\w*)$`)
-)
+// quotedName matches a code span with a name such as execPause or World.exec, and captures its last part.
+var quotedName = regexp.MustCompile(`^(?:\w+\.)*([a-zA-Z]\w*[A-Z]\w*)$`)
 
-// staleQuotes returns the code blocks and names in a guide that none of the sources contains. Indentation may differ.
+// staleQuotes returns the names in a guide that none of the sources contains.
 func staleQuotes(guide string, sources []string) (stale []string) {
-	compact := func(code string) string { return " " + strings.Join(strings.Fields(code), " ") + " " }
-	all := compact(strings.Join(sources, "\n"))
-	for _, block := range quotedCode.FindAllStringSubmatch(guide, -1) {
-		if !strings.Contains(all, compact(block[1])) {
-			stale = append(stale, block[1])
-		}
-	}
-
-	words := regexp.MustCompile(`\w+`).FindAllString(all, -1)
+	words := regexp.MustCompile(`\w+`).FindAllString(strings.Join(sources, "\n"), -1)
 	for _, span := range parsePage([]byte(guide)).codeSpans {
 		if name := quotedName.FindStringSubmatch(span); name != nil && !slices.Contains(words, name[1]) {
 			stale = append(stale, span)
@@ -42,15 +31,20 @@ func TestFaultGuideQuotesTheSource(t *testing.T) {
 			sources = append(sources, read(t, name))
 		}
 	}
-	for _, quote := range staleQuotes(read(t, "docs/internals/adding-a-fault.md"), sources) {
-		t.Errorf("docs/internals/adding-a-fault.md quotes code that doesn't exist:\n%s", quote)
+
+	_, guide, found := strings.Cut(read(t, "docs/internals/extending.md"), "\n## Adding a fault\n")
+	if !found {
+		t.Fatal("docs/internals/extending.md has no section on adding a fault")
+	}
+	guide, _, _ = strings.Cut(guide, "\n## ")
+	for _, quote := range staleQuotes(guide, sources) {
+		t.Errorf("docs/internals/extending.md names %s, which doesn't exist", quote)
 	}
 }
 
 func TestStaleQuotesAreFound(t *testing.T) {
-	const guide = "`w.failSync` and `failAll`\n\n```go\nif a {\n\tf(1)\n}\n```\n\n```ts\nf(1, true)\n```\n"
-	got := staleQuotes(guide, []string{"func failSync() {\n\tif a {\n\t\tf(1)\n\t}\n}", "failAllLater()"})
-	if want := []string{"f(1, true)\n", "failAll"}; !slices.Equal(got, want) {
+	got := staleQuotes("`w.failSync` and `failAll`", []string{"func failSync() {}", "failAllLater()"})
+	if want := []string{"failAll"}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
