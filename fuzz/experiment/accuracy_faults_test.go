@@ -9,7 +9,7 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// faultComparison is a table of the accuracy page that sets a scenario's result beside that of a real etcd.
+// faultComparison is a table in testdata/accuracy that sets a scenario's result beside that of a real etcd.
 type faultComparison struct {
 	name    string
 	seeds   int
@@ -21,7 +21,7 @@ type faultComparison struct {
 // etcdResult summarizes etcd's runs, in milliseconds.
 type etcdResult struct {
 	median, lowest, highest float64
-	// agrees is set if the page claims that the simulator's median is within a factor of two.
+	// agrees is set if the simulator's median must be within a factor of two.
 	agrees bool
 }
 

@@ -6,7 +6,6 @@ import (
 	"math"
 	"os"
 	"slices"
-	"strings"
 	"sync"
 	"testing"
 
@@ -20,19 +19,17 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-const (
-	accuracyPage      = "../../docs/reference/accuracy.md"
-	accuracyScenarios = "../../docs/reference/accuracy/"
-)
+const accuracyScenarios = "../../docs/reference/accuracy/"
 
-// comparison is one table of the page, and the scenario of the same name.
+// comparison is one table in testdata/accuracy, and the scenario of the same name. docs/reference/accuracy.md
+// summarizes the tables, so reread it when one of them changes.
 type comparison struct {
 	name  string
 	seeds int
 	rows  []comparisonRow
 }
 
-// comparisonRow sets a statistic of one variant beside an outside figure. The page gives the sources.
+// comparisonRow sets a statistic of one variant beside a published or measured result.
 type comparisonRow struct {
 	variant   string
 	statistic statistic
@@ -41,11 +38,12 @@ type comparisonRow struct {
 	tolerance float64
 }
 
-// notMatched marks a figure that the page prints without claiming that it agrees.
+// notMatched marks a result that the table shows without claiming that it agrees.
 const notMatched = 0
 
 var comparisons = []comparison{
-	// These tolerances are three standard errors of the published rate.
+	// The references follow from the formula in §9.2 of the thesis, except for 16%, which is from its simulation. The
+	// tolerances are three standard errors.
 	{"split-votes", 2000, []comparisonRow{
 		{"1 ms", splitVoteRate, 0.06, 275},
 		{"10 ms", splitVoteRate, 5.2, 29},
@@ -53,6 +51,7 @@ var comparisons = []comparison{
 		{"10–20 ms", splitVoteRate, 16, 15},
 		{"20 ms and two down", splitVoteRate, 48.8, 7},
 	}},
+	// The references are read from leaderelection/multi-submission-failures.svg in the repository of the thesis.
 	{"wan", 2000, []comparisonRow{
 		{"one down", meanTime, 469, 5},
 		{"two down", meanTime, 632, 5},
@@ -65,6 +64,9 @@ var comparisons = []comparison{
 		{"1000–2000 ms", medianTime, 1209, 5},
 		{"1000–2000 ms", quantileTime("p90", 900), 1648, 5},
 	}},
+	// The paper states 287, 513, 35, and 152 ms for Figure 16. The other references are read from the plots
+	// benchmarks-randomness and benchmarks-scale of the thesis. Each is from 1,000 trials, which end one message later
+	// than ours, when the new leader's heartbeat arrives.
 	{"round-trip", 200, []comparisonRow{
 		{"150–155 ms", medianTime, 287, notMatched},
 		{"150–175 ms", medianTime, 141, notMatched},
@@ -79,6 +81,8 @@ var comparisons = []comparison{
 		{"2 ms", medianTime, 287, notMatched},
 		{"1 ms", medianTime, 287, notMatched},
 	}},
+	// The paper's fastest trials leave about 9 ms for an election, in which LogCabin probably wrote three times. That
+	// suggests a sync of 3 ms. Castaway syncs only twice, once at the candidate and once at the voter.
 	{"sync", 300, []comparisonRow{
 		{"150–151 ms", medianTime, 1199, notMatched},
 		{"150–155 ms", medianTime, 287, 20},
@@ -93,7 +97,7 @@ var comparisons = []comparison{
 	}},
 }
 
-// TestAccuracy holds the simulator to the outside figures that it matches. With COMPLETE, it also checks the page's
+// TestAccuracy holds the simulator to the outside figures that it matches. With COMPLETE, it also checks the
 // tables, or rewrites them with -update.
 func TestAccuracy(t *testing.T) {
 	for _, c := range comparisons {
@@ -162,21 +166,10 @@ func (r comparisonRow) format(got float64, isLowerBound bool) string {
 		r.variant, s.name, fmt.Sprintf(s.format, r.reference), simulated, tolerance)
 }
 
-// checkTable checks the table that follows a scenario's command on the page.
+// checkTable compares a scenario's results with its table in testdata/accuracy.
 func checkTable(t *testing.T, name string, seeds int, table string) {
-	page, err := os.ReadFile(accuracyPage)
-	if err != nil {
-		t.Fatal(err)
-	}
-
-	command := fmt.Sprintf("/%s.scenario --seeds %d ", name, seeds)
-	before, rest, _ := strings.Cut(string(page), command)
-	between, rest, _ := strings.Cut(rest, "\n|")
-	_, after, found := strings.Cut(rest, "|\n\n")
-	if !found {
-		t.Fatalf("%s has no table after %q", accuracyPage, command)
-	}
-	golden.Check(t, accuracyPage, before+command+between+"\n"+table+"\n"+after)
+	heading := fmt.Sprintf("%s.scenario, seeds 1 to %d\n\n", name, seeds)
+	golden.Check(t, "testdata/accuracy/"+name+".txt", heading+table)
 }
 
 func readVariants(t *testing.T, name string) []scenario.Variant {
