@@ -50,7 +50,16 @@ func (w *World) describeFaults() (text string) {
 	return text
 }
 
-// deadlineExemption returns a reason why the time of the action.Settle was too short for a verdict, or "".
+// deadlineExemption returns a reason why the time of the action.Settle was too short for a verdict, or "". The time
+// limit must cover each of these:
+//
+//   - Twice the time allowed for transferring the missing data.
+//   - minHeartbeats times the sum of the heartbeat interval and the longest messageDelay.
+//   - operatorTimeout for each pending membership change.
+//   - Two election timeouts per member, if RaftLimits lets the leader drop forwarded writes.
+//   - Twice the replica.HashTimeout, if the members must find a corrupted store.
+//   - minTimeouts election timeouts, if no leader lasted through the second half of the check. After split votes,
+//     maxSplitVotes more are added.
 func (w *World) deadlineExemption() string {
 	if w.isCatchUpLate() && !w.isCatchUpOverdue() {
 		return "later writes have changed the snapshot that a member needs; end them earlier, or use a longer settle"

@@ -233,7 +233,9 @@ func (w *World) catchUpLimit() unit.Time {
 // maxProbeBytes is the most data that package raft sends while it searches for the end of a member's log.
 const maxProbeBytes = 1 << 10
 
-// timeToTransfer returns how long a leader may take to send member id what that lacks, over empty links.
+// timeToTransfer returns how long a leader may take to send member id the data it lacks, over empty links. That is
+// transferSlack times an estimate: the size of the data divided by the bandwidth, plus one round trip for each batch of
+// entries or chunk of a snapshot.
 func (w *World) timeToTransfer(leader, id raft.ID) unit.Time {
 	c := &w.config
 	n := w.host(leader).core()
