@@ -211,3 +211,31 @@ func BenchmarkRestore(b *testing.B) {
 		}
 	}
 }
+
+// Reads that return few keys of a large span, where the rest should cost next to nothing.
+func BenchmarkEndOfSpan(b *testing.B) {
+	for _, n := range []int{benchKeys / 10, benchKeys} {
+		s, _ := benchStore(b, n, 64)
+		past := s.Revision()
+		mustApply(b, s, kv.DeleteRangeRequest{Span: kv.Span{Key: "key/", End: fmt.Sprintf("key/%08d", n/2)}})
+
+		all := kv.Prefix("key/")
+		rest := kv.Span{Key: fmt.Sprintf("key/%08d", n/2), End: all.End}
+		for _, tc := range []struct {
+			name string
+			r    kv.RangeRequest
+		}{
+			{"last key", kv.RangeRequest{Span: all, Limit: 1, Order: kv.SortDescend}},
+			{"first key after deletions", kv.RangeRequest{Span: all, Limit: 1}},
+			{"page of an old revision", kv.RangeRequest{Span: rest, Limit: 100, Revision: past}},
+		} {
+			b.Run(fmt.Sprintf("%s of %d", tc.name, n), func(b *testing.B) {
+				for b.Loop() {
+					if _, err := s.Range(tc.r); err != nil {
+						b.Fatal(err)
+					}
+				}
+			})
+		}
+	}
+}

@@ -3,6 +3,8 @@ package mvcc
 import (
 	"math/bits"
 	"slices"
+
+	"github.com/castaway-kv/castaway/kv"
 )
 
 // chunkSize is the maximum number of keys in a leaf (chunk) of the key index.
@@ -14,7 +16,9 @@ type chunk struct {
 	keys  []string
 	heads []*version
 	// live has bit i set if keys[i] is live, that is, its newest version is not a tombstone.
-	live      bitmap
+	live bitmap
+	// lastMod is at least the highest mod revision in heads. From that revision on, live says which keys exist.
+	lastMod   kv.Revision
 	keysOwner *owner
 	owner     *owner
 }
@@ -25,13 +29,18 @@ type owner struct{ _ byte }
 
 // newChunk returns a chunk with the copy-on-write owner o.
 func newChunk(keys []string, heads []*version, o *owner) *chunk {
-	return &chunk{keys: keys, heads: heads, live: liveBitmap(heads), keysOwner: o, owner: o}
+	c := &chunk{keys: keys, heads: heads, live: liveBitmap(heads), keysOwner: o, owner: o}
+	for _, v := range heads {
+		c.lastMod = max(c.lastMod, v.mod)
+	}
+	return c
 }
 
 // set makes v the newest version of key i.
 func (c *chunk) set(i int, v *version) {
 	c.heads[i] = v
 	c.live.set(i, v.live())
+	c.lastMod = max(c.lastMod, v.mod)
 }
 
 // insert inserts v's key at position i, with v as its newest version.
@@ -39,7 +48,28 @@ func (c *chunk) insert(i int, v *version) {
 	c.keys = slices.Insert(growByOne(c.keys), i, v.key)
 	c.heads = slices.Insert(growByOne(c.heads), i, v)
 	c.live.insert(i, v.live())
+	c.lastMod = max(c.lastMod, v.mod)
 }
+
+// count returns how many of keys[i:j] existed at rev. It visits them only if the chunk has changed since then.
+func (c *chunk) count(i, j int, rev kv.Revision) (n int) {
+	switch {
+	case c.lastMod > rev:
+		for _, newest := range c.heads[i:j] {
+			if newest.liveAt(rev) != nil {
+				n++
+			}
+		}
+		return n
+	case j-i == len(c.keys):
+		return c.live.countAll()
+	default:
+		return c.live.count(i, j)
+	}
+}
+
+// isKnownEmpty reports whether the bitmap proves that none of the keys existed at rev.
+func (c *chunk) isKnownEmpty(rev kv.Revision) bool { return c.lastMod <= rev && c.live == bitmap{} }
 
 // remove deletes the key at position i from this leaf of the key index.
 func (c *chunk) remove(i int) {

@@ -40,7 +40,7 @@ func (s *Store) scanCost(span kv.Span, maxKeys int64, budget *Budget) (keys int)
 
 	var live int64
 	countedChunks := 0
-	s.index.visitChunks(span, func(c *chunk, i, j int) bool {
+	s.index.visitChunks(span, kv.SortAscend, func(c *chunk, i, j int) bool {
 		if maxKeys == 0 || live < maxKeys {
 			keys += j - i
 			live += int64(c.live.count(i, j))
@@ -129,6 +129,8 @@ func (s *Store) readOrDefer(r kv.RangeRequest, currentRev kv.Revision, budget *B
 	case r.End == "": // cheaper than a clone
 		budget.Spend(1)
 		return s.read(r, currentRev)
+	case r.Order == kv.SortDescend: // scanCost can only stop early in ascending order
+		cost = s.scanCost(r.Span, 0, budget)
 	default:
 		cost = s.scanCost(r.Span, fetchLimit(r), budget)
 	}

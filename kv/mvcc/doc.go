@@ -40,8 +40,9 @@
 //
 // Finding a key takes one search in the tree and one in a chunk. Counting a range reads only the bitmap of each
 // chunk, not its keys. That matters because etcd's responses contain the total count, even if a limit omits nearly
-// all keys. Counting at an older revision does visit the keys. Keys that are added in ascending order fill their
-// chunks. Other full chunks are split in half, and chunks that a compaction empties are merged.
+// all keys. Counting at an older revision visits only the keys of chunks that have changed since then. Keys that are
+// added in ascending order fill their chunks. Other full chunks are split in half, and chunks that a compaction empties
+// are merged.
 //
 // # Changes: the changelog
 //

@@ -2,6 +2,7 @@ package mvcc
 
 import (
 	"iter"
+	"math"
 	"slices"
 
 	"github.com/google/btree"
@@ -12,6 +13,9 @@ import (
 // degree is the degree of the index's B-tree. A lower degree slows point reads; a higher one slows the first write
 // after a clone, which copies nodes.
 const degree = 32
+
+// latest is at or after every revision, including that of a write in progress.
+const latest kv.Revision = math.MaxInt64
 
 // index maps each key to its newest version. It is a copy-on-write B-tree of chunks, each a run of sorted keys.
 //
@@ -202,7 +206,7 @@ func (x *index) ownKeys(p *keyPosition) {
 // must not be changed during the iteration.
 func (x *index) scan(span kv.Span) iter.Seq[*version] {
 	return func(yield func(*version) bool) {
-		x.visitChunks(span, func(c *chunk, i, j int) bool {
+		x.visitChunks(span, kv.SortAscend, func(c *chunk, i, j int) bool {
 			for _, v := range c.heads[i:j] {
 				if !yield(v) {
 					return false
@@ -213,22 +217,41 @@ func (x *index) scan(span kv.Span) iter.Seq[*version] {
 	}
 }
 
-// count returns the number of live keys in span. It counts bits in each chunk's bitmap instead of visiting the keys.
-func (x *index) count(span kv.Span) (n int64) {
-	x.visitChunks(span, func(c *chunk, i, j int) bool {
-		if i == 0 && j == len(c.keys) {
-			n += int64(c.live.countAll())
-		} else {
-			n += int64(c.live.count(i, j))
-		}
+// live iterates over the versions in span that are visible at rev, except for tombstones. The keys ascend unless order
+// is kv.SortDescend. The index must not be changed during the iteration.
+func (x *index) live(span kv.Span, rev kv.Revision, order kv.SortOrder) iter.Seq[*version] {
+	return func(yield func(*version) bool) {
+		x.visitChunks(span, order, func(c *chunk, i, j int) bool {
+			if c.isKnownEmpty(rev) { // a queue leaves many such chunks behind until the next compaction
+				return true
+			}
+
+			next, step := i, 1
+			if order == kv.SortDescend {
+				next, step = j-1, -1
+			}
+			for ; i <= next && next < j; next += step {
+				if v := c.heads[next].liveAt(rev); v != nil && !yield(v) {
+					return false
+				}
+			}
+			return true
+		})
+	}
+}
+
+// count returns the number of keys in span that existed at rev.
+func (x *index) count(span kv.Span, rev kv.Revision) (n int64) {
+	x.visitChunks(span, kv.SortAscend, func(c *chunk, i, j int) bool {
+		n += int64(c.count(i, j, rev))
 		return true
 	})
 	return n
 }
 
-// visitChunks calls visit, in key order, for each chunk c that overlaps span; c.keys[i:j] are the keys within span. It
-// stops if visit returns false.
-func (x *index) visitChunks(span kv.Span, visit func(c *chunk, i, j int) bool) {
+// visitChunks calls visit for each chunk c that overlaps span, until it returns false. c.keys[i:j] are the keys within
+// span. The chunks ascend unless order is kv.SortDescend.
+func (x *index) visitChunks(span kv.Span, order kv.SortOrder, visit func(c *chunk, i, j int) bool) {
 	first := x.find(span.Key)
 	last := keyPosition{}
 	switch span.End {
@@ -245,7 +268,8 @@ func (x *index) visitChunks(span kv.Span, visit func(c *chunk, i, j int) bool) {
 		last = x.find(span.End)
 	}
 
-	treeOf(x).AscendGreaterOrEqual(treeItem{low: first.low}, func(c treeItem) bool {
+	final := last.chunk
+	visitOverlap := func(c treeItem) bool {
 		i := 0
 		j := len(c.keys)
 		if c.chunk == first.chunk {
@@ -257,6 +281,17 @@ func (x *index) visitChunks(span kv.Span, visit func(c *chunk, i, j int) bool) {
 		if i < j && !visit(c.chunk, i, j) {
 			return false
 		}
-		return c.chunk != last.chunk
-	})
+		return c.chunk != final
+	}
+
+	if order != kv.SortDescend {
+		treeOf(x).AscendGreaterOrEqual(first.treeItem, visitOverlap)
+		return
+	}
+	final = first.chunk
+	if last.chunk == nil {
+		treeOf(x).Descend(visitOverlap)
+	} else {
+		treeOf(x).DescendLessOrEqual(last.treeItem, visitOverlap)
+	}
 }

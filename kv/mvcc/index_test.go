@@ -98,7 +98,7 @@ func TestRemoveEverywhere(t *testing.T) {
 				x.remove(x.find(left[i]))
 				left = slices.Delete(left, i, i+1)
 				checkIndex(t, &x)
-				if got := x.count(kv.Prefix("")); got != int64(len(left)) {
+				if got := x.count(kv.Prefix(""), latest); got != int64(len(left)) {
 					t.Fatalf("from the %s: %d of %d left, want %d", name, got, n, len(left))
 				}
 			}
@@ -132,17 +132,17 @@ func TestCountOfEverySpan(t *testing.T) {
 
 		for j := i; j <= 2*n; j++ {
 			span := kv.Span{Key: testKey(i), End: testKey(j)}
-			if got := x.count(span); got != want {
+			if got := x.count(span, latest); got != want {
 				t.Fatalf("%v: %d, want %d", span, got, want)
 			}
-			if got := x.count(kv.Span{Key: testKey(j), End: testKey(i)}); got != 0 {
+			if got := x.count(kv.Span{Key: testKey(j), End: testKey(i)}, latest); got != 0 {
 				t.Fatalf("%v inverted: %d", span, got)
 			}
 			if j >= 0 && j < 2*n && j%2 == 0 && live[j/2] {
 				want++
 			}
 		}
-		if got := x.count(kv.Span{Key: testKey(i), End: "\x00"}); got != unbounded {
+		if got := x.count(kv.Span{Key: testKey(i), End: "\x00"}, latest); got != unbounded {
 			t.Fatalf("from %d: %d, want %d", i, got, unbounded)
 		}
 	}
@@ -202,7 +202,7 @@ func TestIndexAgainstMap(t *testing.T) {
 				}
 			}
 
-			if got := p.x.count(span); got != count {
+			if got := p.x.count(span, latest); got != count {
 				t.Fatalf("count of %v: %d, want %d", span, got, count)
 			}
 			if got := indexKeys(p.x, span); len(got) != keys || !slices.IsSorted(got) {
@@ -279,7 +279,7 @@ func TestBitmap(t *testing.T) {
 // A span between two keys visits no chunk, which would count against the budget.
 func TestEmptySpanVisitsNoChunk(t *testing.T) {
 	x := ascending(chunkSize)
-	x.visitChunks(kv.Span{Key: testKey(1), End: testKey(2)}, func(_ *chunk, i, j int) bool {
+	x.visitChunks(kv.Span{Key: testKey(1), End: testKey(2)}, kv.SortAscend, func(_ *chunk, i, j int) bool {
 		t.Errorf("visited the keys from %d to %d", i, j)
 		return true
 	})

@@ -51,7 +51,7 @@ func (x *index) check() (err error) {
 	return err
 }
 
-// check checks the chunk's size, the order of its keys, and its bitmap of live keys.
+// check checks the chunk's size, the order of its keys, its last revision, and its bitmap of live keys.
 func (c treeItem) check() error {
 	if len(c.keys) == 0 || len(c.keys) > chunkSize || len(c.heads) != len(c.keys) {
 		return fmt.Errorf("a chunk has %d keys and %d versions", len(c.keys), len(c.heads))
@@ -62,6 +62,9 @@ func (c treeItem) check() error {
 		outOfOrder := i > 0 && key <= c.keys[i-1]
 		if key < c.low || outOfOrder || c.heads[i].key != key {
 			return fmt.Errorf("the key %q is misplaced, or has a version of %q", key, c.heads[i].key)
+		}
+		if c.heads[i].mod > c.lastMod {
+			return fmt.Errorf("the key %q has changed after %d, its chunk's last revision", key, c.lastMod)
 		}
 		// A version number of 0 marks a tombstone.
 		if c.heads[i].number > 0 {

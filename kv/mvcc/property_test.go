@@ -289,3 +289,35 @@ func TestHashDependsOnContentsAlone(t *testing.T) {
 		}
 	})
 }
+
+// The other properties use so few keys that they fit into one chunk. Here, some chunks are empty, some have changed
+// since the revision that is read, and some haven't.
+func TestReadsAcrossChunks(t *testing.T) {
+	const numKeys = 4 * chunkSize
+	span := rapid.Custom(func(t *rapid.T) kv.Span {
+		bound := rapid.Map(rapid.IntRange(0, 32), func(i int) string { return testKey(i * (numKeys/32 + 1)) })
+		return kv.Span{Key: bound.Draw(t, "key"), End: rapid.OneOf(bound, rapid.Just("\x00")).Draw(t, "end")}
+	})
+
+	filled := newWorld()
+	var puts kv.TxnRequest
+	for i := range numKeys {
+		puts.Success = append(puts.Success, kv.PutRequest{Key: testKey(i)})
+	}
+	filled.step(t, puts)
+
+	rapid.Check(t, func(t *rapid.T) {
+		w := filled.clone()
+		for range 3 {
+			w.step(t, kv.DeleteRangeRequest{Span: span.Draw(t, "deleted")})
+			w.step(t, kv.PutRequest{Key: span.Draw(t, "put").Key + "/new"})
+		}
+		checkStore(t, w.store)
+
+		for range 10 {
+			r := someRange(t).(kv.RangeRequest)
+			r.Span = span.Draw(t, "span")
+			w.step(t, r)
+		}
+	})
+}

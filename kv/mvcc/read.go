@@ -71,13 +71,7 @@ func (s *Store) checkRead(r kv.Revision) error {
 
 // liveVersions iterates, in key order, over the versions in span that are visible at rev. It skips tombstones.
 func (s *Store) liveVersions(span kv.Span, rev kv.Revision) iter.Seq[*version] {
-	return func(yield func(*version) bool) {
-		for newest := range s.index.scan(span) {
-			if v := newest.liveAt(rev); v != nil && !yield(v) {
-				return
-			}
-		}
-	}
+	return s.index.live(span, rev, kv.SortAscend)
 }
 
 // read executes r, whose revision must be readable. currentRev goes into the response header. It is the store's
@@ -89,16 +83,16 @@ func (s *Store) read(r kv.RangeRequest, currentRev kv.Revision) kv.RangeResponse
 	}
 	response := kv.RangeResponse{Header: kv.Header{Revision: currentRev}}
 	if r.CountOnly {
-		response.Count = s.count(r.Span, at, currentRev)
+		response.Count = s.index.count(r.Span, at)
 		return response
 	}
 
 	// limit is 0 to fetch all keys, and otherwise one more than requested, to detect whether there are more.
 	limit := fetchLimit(r)
-	found := s.fetch(r.Span, at, limit)
+	found := s.fetch(r.Span, at, r.Order, limit)
 	response.Count = int64(len(found))
 	if limit > 0 && response.Count == limit { // the fetch stopped early, but Count covers the whole span
-		response.Count = s.count(r.Span, at, currentRev)
+		response.Count = s.index.count(r.Span, at)
 	}
 
 	found = filterAndSort(found, r)
@@ -110,8 +104,9 @@ func (s *Store) read(r kv.RangeRequest, currentRev kv.Revision) kv.RangeResponse
 	return response
 }
 
-// fetch returns the first maxKeys keys in span that are live at rev, or all of them if maxKeys is 0.
-func (s *Store) fetch(span kv.Span, rev kv.Revision, maxKeys int64) (found []*version) {
+// fetch returns the first maxKeys keys in span that are live at rev, or all of them if maxKeys is 0. If order is
+// kv.SortDescend, it starts at the last key.
+func (s *Store) fetch(span kv.Span, rev kv.Revision, order kv.SortOrder, maxKeys int64) (found []*version) {
 	// An empty End means a single key.
 	if span.End == "" {
 		if v := s.index.get(span.Key).liveAt(rev); v != nil {
@@ -120,7 +115,7 @@ func (s *Store) fetch(span kv.Span, rev kv.Revision, maxKeys int64) (found []*ve
 		return found
 	}
 
-	for v := range s.liveVersions(span, rev) {
+	for v := range s.index.live(span, rev, order) {
 		found = append(found, v)
 		if int64(len(found)) == maxKeys {
 			break
@@ -129,22 +124,10 @@ func (s *Store) fetch(span kv.Span, rev kv.Revision, maxKeys int64) (found []*ve
 	return found
 }
 
-// count returns the number of keys in span that are live at rev. It is fast if rev equals currentRev.
-func (s *Store) count(span kv.Span, rev, currentRev kv.Revision) (n int64) {
-	if rev == currentRev {
-		return s.index.count(span)
-	}
-	for range s.liveVersions(span, rev) {
-		n++
-	}
-	return n
-}
-
 // fetchLimit returns how many keys to fetch for r: r.Limit+1, to detect whether there are more, or 0 (all) if r has no
 // limit, or must be filtered or sorted first.
 func fetchLimit(r kv.RangeRequest) int64 {
-	ascendsByKey := r.Order == kv.SortAscend && r.Target == kv.SortByKey
-	inKeyOrder := r.Order == kv.SortNone || ascendsByKey
+	inKeyOrder := r.Order == kv.SortNone || r.Target == kv.SortByKey
 	switch {
 	case r.Limit <= 0, hasRevisionBounds(r), !inKeyOrder:
 		return 0
@@ -160,7 +143,7 @@ func hasRevisionBounds(r kv.RangeRequest) bool {
 	return r.MinModRevision != 0 || r.MaxModRevision != 0 || r.MinCreateRevision != 0 || r.MaxCreateRevision != 0
 }
 
-// filterAndSort applies r's revision filters and sort order to versions, which are in key order. Ties stay in key
+// filterAndSort applies r's revision filters and sort order to the result of fetch. Ties are in ascending key
 // order. If r has a limit, the result may end one version after it.
 func filterAndSort(versions []*version, r kv.RangeRequest) []*version {
 	if hasRevisionBounds(r) {
@@ -170,12 +153,14 @@ func filterAndSort(versions []*version, r kv.RangeRequest) []*version {
 		})
 	}
 
+	if r.Target == kv.SortByKey {
+		return versions
+	}
+
 	// A sort target without an order means ascending.
 	sign := 1
 	if r.Order == kv.SortDescend {
 		sign = -1
-	} else if r.Target == kv.SortByKey {
-		return versions
 	}
 	compare := func(a, b *version) int {
 		if c := compareBy(r.Target, a, b); c != 0 {

@@ -56,7 +56,7 @@ func (s *Store) Changes() int64 { return int64(s.log.len()) }
 func (s *Store) ObsoleteBytes() int64 { return s.log.garbage }
 
 // Len returns the number of keys at the current revision.
-func (s *Store) Len() int64 { return s.index.count(kv.Prefix("")) }
+func (s *Store) Len() int64 { return s.index.count(kv.Prefix(""), latest) }
 
 // Clone returns an independent copy of the store, in constant time. The first writes to
 // either store copy the parts of the index that they change.

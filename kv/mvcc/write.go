@@ -2,6 +2,7 @@ package mvcc
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/castaway-kv/castaway/kv"
 )
@@ -85,12 +86,7 @@ func (w *writer) deleteRange(r kv.DeleteRangeRequest) kv.DeleteRangeResponse {
 	w.budget.Spend(w.store.scanCost(r.Span, 0, w.budget))
 
 	// Collect the keys first, because the index must not change during a scan.
-	var deleted []*version
-	for newest := range w.store.index.scan(r.Span) {
-		if newest.live() {
-			deleted = append(deleted, newest)
-		}
-	}
+	deleted := slices.Collect(w.store.liveVersions(r.Span, latest))
 	for _, v := range deleted {
 		w.remove(w.store.index.find(v.key))
 	}
