@@ -44,23 +44,24 @@ func (h *history) indexClaims() {
 	byLock := map[kv.Span][]*claim{}
 	// vacated is when the last of a lock's claims so far ends.
 	vacated := map[kv.Span]moment{}
-	indexes := map[*client]*claimIndex{}
 	for _, x := range h.changes {
 		if x.by == nil || !isClaim(x.by.Body, x.Event) {
 			continue
 		}
-		if indexes[x.by.client] == nil {
-			indexes[x.by.client] = newClaimIndex(x.by.client)
+		owner := x.by.client
+		if owner.index == nil {
+			owner.index = newClaimIndex(owner)
 		}
 
-		c := newClaim(x, indexes[x.by.client])
+		c := newClaim(x)
 		if held := max(c.at, vacated[c.lock]); held < c.lost() {
 			c.held = held
 		}
 		vacated[c.lock] = max(vacated[c.lock], c.lost())
 		byLock[c.lock] = append(byLock[c.lock], c)
 		h.claims = append(h.claims, c)
-		x.by.client.claims = append(x.by.client.claims, c)
+		owner.claims = append(owner.claims, c)
+		owner.index.claims[x.by.Goroutine] = append(owner.index.claims[x.by.Goroutine], c)
 	}
 
 	for _, list := range byLock {
@@ -73,11 +74,13 @@ func (h *history) indexClaims() {
 // claimIndex holds the calls of one client that can continue or end a claim. Without it, each claim that's never
 // released would have to search all later calls.
 type claimIndex struct {
+	// claims holds the claims of each goroutine.
+	claims map[int][]*claim
 	// acquisitions holds the attempts to create a claim, and the calls of recipes.
 	acquisitions map[sendingLine][]*call
 	revocations  map[kv.LeaseID][]*call
-	// keyDeletions holds the deletions of single keys, and rangeDeletions all others.
-	keyDeletions, rangeDeletions map[kv.Span][]*call
+	// These hold the calls that delete a key, that name it, and that have read it successfully.
+	deletions, mentions, reads callIndex
 }
 
 // sendingLine is a line of the program in one goroutine.
@@ -90,51 +93,34 @@ func (c *call) sendingLine() sendingLine { return sendingLine{c.Goroutine, c.Sou
 
 func newClaimIndex(x *client) *claimIndex {
 	index := &claimIndex{
-		map[sendingLine][]*call{}, map[kv.LeaseID][]*call{}, map[kv.Span][]*call{}, map[kv.Span][]*call{},
+		claims:       map[int][]*claim{},
+		acquisitions: map[sendingLine][]*call{},
+		revocations:  map[kv.LeaseID][]*call{},
+		deletions:    newCallIndex(x.calls, (*call).deletedSpans),
+		mentions:     newCallIndex(x.calls, (*call).namedSpans),
+		reads:        newCallIndex(x.calls, (*call).seenSpans),
 	}
 	for _, c := range x.calls {
 		if c.Recipe != "" || c.attemptsClaim() {
 			index.acquisitions[c.sendingLine()] = append(index.acquisitions[c.sendingLine()], c)
 		}
-		for _, operation := range operationsOf(c.Body) {
-			switch r := operation.(type) {
-			case kv.LeaseRevokeRequest:
-				index.revocations[r.ID] = append(index.revocations[r.ID], c)
-			case kv.DeleteRangeRequest:
-				deletions := index.rangeDeletions
-				if r.End == "" {
-					deletions = index.keyDeletions
-				}
-				deletions[r.Span] = append(deletions[r.Span], c)
-			}
+		if r, ok := c.Body.(kv.LeaseRevokeRequest); ok {
+			index.revocations[r.ID] = append(index.revocations[r.ID], c)
 		}
 	}
 	return index
 }
 
-// firstRelease returns when the client first tried to remove the key that put wrote, or never.
-func (index *claimIndex) firstRelease(put *change) moment {
-	first := never
-	consider := func(calls []*call) {
-		if later := sentAfter(calls, put.by.sent); len(later) > 0 {
-			first = min(first, later[0].sent)
-		}
-	}
-
-	consider(index.revocations[put.KV.Lease])
-	consider(index.keyDeletions[kv.Span{Key: put.key()}])
-	for span, calls := range index.rangeDeletions {
-		if span.Contains(put.key()) {
-			consider(calls)
-		}
-	}
-	return first
-}
-
-func newClaim(x *change, index *claimIndex) *claim {
-	c := &claim{change: x, loss: x, held: never, givenUp: index.firstRelease(x), acquisition: []*call{x.by}}
+func newClaim(x *change) *claim {
+	c := &claim{change: x, loss: x, held: never, givenUp: never, acquisition: []*call{x.by}}
 	for c.loss != nil && c.loss.isPut() {
 		c.loss = c.loss.next
+	}
+
+	index := x.by.client.index
+	release := earlier(index.deletions.firstAfter(x.key(), x.by.sent), c.revocationAfter(x.by.sent))
+	if release != nil {
+		c.givenUp = release.sent
 	}
 
 	for _, next := range sentAfter(index.acquisitions[x.by.sendingLine()], x.by.sent) {
@@ -147,6 +133,11 @@ func newClaim(x *change, index *claimIndex) *claim {
 	}
 	c.lock = c.findLock()
 	return c
+}
+
+// revocationAfter returns the client's first attempt after m to revoke the lease of c, or nil.
+func (c *claim) revocationAfter(m moment) *call {
+	return firstAfter(c.by.client.index.revocations[c.KV.Lease], m)
 }
 
 // attemptsClaim reports whether a transaction tries to create a claim. Without line numbers, that's all that
@@ -200,18 +191,21 @@ func (c *claim) successorBefore(m moment) (latest *claim) {
 // claimsBehind returns the claims that a call's sender might have relied on: those that it had obtained and not yet
 // given up. If the calling goroutine has none, those of the client's other goroutines count.
 func claimsBehind(c *call) []*claim {
-	var own, others []*claim
-	for _, x := range c.client.claims {
-		switch {
-		case x.held > c.sent || x.givenUp < c.sent || !x.isConfirmed():
-		case x.by.isSameSender(c):
-			own = append(own, x)
-		default:
-			others = append(others, x)
+	if c.client.index == nil {
+		return nil
+	}
+	if own := heldAt(c.client.index.claims[c.Goroutine], c.sent); own != nil {
+		return own
+	}
+	return heldAt(c.client.claims, c.sent)
+}
+
+// heldAt returns the claims that their client had obtained at m and not yet given up.
+func heldAt(claims []*claim, m moment) (held []*claim) {
+	for _, c := range claims {
+		if c.held <= m && m <= c.givenUp && c.isConfirmed() {
+			held = append(held, c)
 		}
 	}
-	if own == nil {
-		return others
-	}
-	return own
+	return held
 }

@@ -54,6 +54,8 @@ type client struct {
 	calls    []*call
 	watchers []*watcher
 	claims   []*claim
+	// index is nil unless the client has claims.
+	index *claimIndex
 	// events holds the moment at which a watcher first delivered each change.
 	events map[version]moment
 	// isLocal is set for a client in this process, whose end is recorded. We only know that others were alive at
@@ -303,8 +305,10 @@ func sentAfter(calls []*call, m moment) []*call {
 }
 
 // callsBefore returns the calls that the client sent before m.
-func (x *client) callsBefore(m moment) []*call {
-	return x.calls[:len(x.calls)-len(x.callsAfter(m-1))]
+func (x *client) callsBefore(m moment) []*call { return sentBefore(x.calls, m) }
+
+func sentBefore(calls []*call, m moment) []*call {
+	return calls[:len(calls)-len(sentAfter(calls, m-1))]
 }
 
 func (x *change) key() string           { return x.KV.Key }

@@ -204,6 +204,7 @@ const minOrphanAge = 20 * time.Second
 // findOrphanedKeys finds claims whose acquisition returned an error, and whose client keeps them alive without ever
 // looking at them again.
 func (h *history) findOrphanedKeys() {
+	refusals := h.indexRefusals()
 	for _, c := range h.claims {
 		failed, until := c.failedAttempt()
 		if failed == nil || !c.by.client.isProgram() {
@@ -218,7 +219,7 @@ func (h *history) findOrphanedKeys() {
 		isOld := h.between(failed.returned, renewal.returned) > max(h.ttls[c.KV.Lease], minOrphanAge)
 		if isOld && !c.isSeenAfter(failed.returned) {
 			f.strength = alarming
-		} else if !isOld && (until != never || !h.isContended(c)) {
+		} else if !isOld && (until != never || !c.isContended(refusals)) {
 			continue
 		}
 
@@ -246,20 +247,22 @@ func (c *claim) failedAttempt() (last *call, until moment) {
 		return nil, never
 	}
 
-	for _, next := range c.by.client.callsAfter(last.sent) {
+	for {
+		next := earlier(c.by.client.index.mentions.firstAfter(c.key(), last.sent), c.revocationAfter(last.sent))
+		if next == nil || next.sent > c.lost() {
+			return last, c.lost()
+		}
+
 		isCleanup := next.Recipe != "" && next.Source == last.Source && next.deletes(c.key())
 		switch {
-		case next.sent > c.lost():
-			return last, c.lost()
 		case isCleanup && next.err != nil: // Mutex.Lock tries to delete its key before it returns an error
 			last = next
 		case next.releases(c.change):
 			return last, next.sent
-		case next.names(c.key()):
+		default:
 			return nil, never
 		}
 	}
-	return last, c.lost()
 }
 
 // wasAcquired reports whether an attempt told the client that it has the key, even if a later attempt failed.
@@ -279,7 +282,7 @@ func (c *claim) wasAcquired() bool {
 
 // lastRenewal returns the last successful renewal of a lease before m, or nil.
 func (h *history) lastRenewal(lease kv.LeaseID, m moment) *call {
-	for _, renewal := range slices.Backward(h.renewals[lease]) {
+	for _, renewal := range slices.Backward(sentBefore(h.renewals[lease], m)) {
 		response, _ := renewal.response.(kv.LeaseKeepAliveResponse)
 		if renewal.hasSucceeded() && response.TTL > 0 && renewal.returned < m {
 			return renewal
@@ -291,17 +294,31 @@ func (h *history) lastRenewal(lease kv.LeaseID, m moment) *call {
 // isSeenAfter reports whether a watch or a later read might have told the client that it has the key.
 func (c *claim) isSeenAfter(m moment) bool {
 	x := c.by.client
-	_, hasEvent := x.events[c.version()]
-	return hasEvent || slices.ContainsFunc(x.callsAfter(m), func(next *call) bool {
-		// A recipe reads the queue too, but doesn't tell the program what it found.
-		isAnotherAttempt := next.Recipe != "" && next.Recipe == c.by.Recipe
-		return next.hasSucceeded() && next.sent < c.lost() && !isAnotherAttempt && next.reads(c.key())
+	if _, hasEvent := x.events[c.version()]; hasEvent {
+		return true
+	}
+
+	// A recipe reads the queue too, but doesn't tell the program what it found.
+	isByProgram := func(read *call) bool { return read.Recipe == "" || read.Recipe != c.by.Recipe }
+	for reads := range x.index.reads.containing(c.key()) {
+		if slices.ContainsFunc(sentAfter(sentBefore(*reads, c.lost()), m), isByProgram) {
+			return true
+		}
+	}
+	return false
+}
+
+// indexRefusals files the transactions whose compare was false under the keys that they name.
+func (h *history) indexRefusals() callIndex {
+	return newCallIndex(h.calls, func(c *call) []kv.Span {
+		if !c.isRefused() {
+			return nil
+		}
+		return c.namedSpans()
 	})
 }
 
 // isContended reports whether somebody has waited for the lock, or failed to take it, since c was created.
-func (h *history) isContended(c *claim) bool {
-	return len(c.successors) > 0 || slices.ContainsFunc(h.calls, func(other *call) bool {
-		return other.sent > c.at && other.isRefused() && other.names(c.key())
-	})
+func (c *claim) isContended(refusals callIndex) bool {
+	return len(c.successors) > 0 || refusals.firstAfter(c.key(), c.at) != nil
 }

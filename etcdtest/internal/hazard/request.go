@@ -77,24 +77,38 @@ func (c *call) writeSpans() (spans []kv.Span) {
 	return spans
 }
 
+// deletedSpans returns the keys that a call might delete.
+func (c *call) deletedSpans() (spans []kv.Span) {
+	for _, operation := range operationsOf(c.Body) {
+		if deletion, ok := operation.(kv.DeleteRangeRequest); ok {
+			spans = append(spans, deletion.Span)
+		}
+	}
+	return spans
+}
+
+// namedSpans returns the keys that a call is about, which excludes any range that it only reads.
+func (c *call) namedSpans() []kv.Span {
+	singleKeys := slices.DeleteFunc(c.readSpans(), func(s kv.Span) bool { return s.End != "" })
+	return append(singleKeys, c.writeSpans()...)
+}
+
+// seenSpans returns the keys whose state the response might have shown to the client.
+func (c *call) seenSpans() []kv.Span {
+	if !c.hasSucceeded() {
+		return nil
+	}
+	return c.readSpans()
+}
+
 func contains(spans []kv.Span, key string) bool {
 	return slices.ContainsFunc(spans, func(s kv.Span) bool { return s.Contains(key) })
 }
 
-func (c *call) reads(key string) bool  { return contains(c.readSpans(), key) }
-func (c *call) writes(key string) bool { return contains(c.writeSpans(), key) }
-
-// names reports whether a call is about this very key, rather than a range that includes it.
-func (c *call) names(key string) bool {
-	return slices.Contains(c.readSpans(), kv.Span{Key: key}) || c.writes(key)
-}
-
-func (c *call) deletes(key string) bool {
-	return slices.ContainsFunc(operationsOf(c.Body), func(operation kv.Request) bool {
-		deletion, ok := operation.(kv.DeleteRangeRequest)
-		return ok && deletion.Contains(key)
-	})
-}
+func (c *call) reads(key string) bool   { return contains(c.readSpans(), key) }
+func (c *call) writes(key string) bool  { return contains(c.writeSpans(), key) }
+func (c *call) deletes(key string) bool { return contains(c.deletedSpans(), key) }
+func (c *call) names(key string) bool   { return contains(c.namedSpans(), key) }
 
 // releases reports whether a call tries to remove the key that put wrote, either directly or with its lease.
 func (c *call) releases(put *change) bool {

@@ -17,6 +17,7 @@ type subscription struct {
 
 // findMissedChanges finds changes to watched keys that a client learned of neither from an event nor from a read.
 func (h *history) findMissedChanges() {
+	changes := h.watchedChanges()
 	readRevisions := map[*client]*readIndex{}
 	for _, s := range h.subscriptions() {
 		if readRevisions[s.client] == nil {
@@ -26,7 +27,7 @@ func (h *history) findMissedChanges() {
 		// The latest misses are the most telling, since later events can't have made up for them.
 		const maxMisses = 1000
 		misses := 0
-		for _, x := range slices.Backward(h.changesIn(s.watchers[0].Create.Span)) {
+		for _, x := range slices.Backward(*changes.at(s.watchers[0].Create.Span)) {
 			_, hasEvent := s.client.events[x.version()]
 			isOwn := x.by != nil && x.by.client == s.client
 			if hasEvent || isOwn || !s.watchers[0].wants(x) || readRevisions[s.client].includes(x) {
@@ -60,11 +61,19 @@ func (h *history) subscriptions() (list []*subscription) {
 	return slices.DeleteFunc(list, func(s *subscription) bool { return !s.client.isProgram() })
 }
 
-func (h *history) changesIn(span kv.Span) []*change {
-	if span.End == "" {
-		return h.byKey[span.Key]
+// watchedChanges returns the changes in the span of each watcher.
+func (h *history) watchedChanges() spanMap[[]*change] {
+	watched := newSpanMap[[]*change]()
+	for _, w := range h.watchers {
+		watched.at(w.Create.Span)
 	}
-	return slices.DeleteFunc(slices.Clone(h.changes), func(x *change) bool { return !span.Contains(x.key()) })
+
+	for _, x := range h.changes {
+		for list := range watched.containing(x.key()) {
+			*list = append(*list, x)
+		}
+	}
+	return watched
 }
 
 // wants reports whether x matches the keys and the filters of the watcher.
@@ -74,19 +83,14 @@ func (w *watcher) wants(x *change) bool {
 }
 
 // readIndex holds the highest revision at which a client has read each key and range.
-type readIndex struct{ keys, ranges map[kv.Span]kv.Revision }
+type readIndex struct{ spanMap[kv.Revision] }
 
 func newReadIndex(x *client) *readIndex {
-	index := &readIndex{map[kv.Span]kv.Revision{}, map[kv.Span]kv.Revision{}}
+	index := &readIndex{newSpanMap[kv.Revision]()}
 	for _, c := range x.calls {
-		for _, span := range c.readSpans() {
-			revisions := index.ranges
-			if span.End == "" {
-				revisions = index.keys
-			}
-			if c.hasSucceeded() {
-				revisions[span] = max(revisions[span], c.revision())
-			}
+		for _, span := range c.seenSpans() {
+			highest := index.at(span)
+			*highest = max(*highest, c.revision())
 		}
 	}
 	return index
@@ -94,12 +98,12 @@ func newReadIndex(x *client) *readIndex {
 
 // includes reports whether a read might have shown the client x or a later state of its key.
 func (index *readIndex) includes(x *change) bool {
-	for span, revision := range index.ranges {
-		if revision >= x.revision() && span.Contains(x.key()) {
+	for revision := range index.containing(x.key()) {
+		if *revision >= x.revision() {
 			return true
 		}
 	}
-	return index.keys[kv.Span{Key: x.key()}] >= x.revision()
+	return false
 }
 
 // explainMiss adds a finding for a change that the client never saw, provided that there's a clear reason.
