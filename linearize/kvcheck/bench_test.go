@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/kv/machine"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/linearize/crosscheck"
 	"github.com/castaway-kv/castaway/linearize/internal/kvtest"
@@ -134,5 +135,47 @@ func BenchmarkPorcupineAlone(b *testing.B) {
 			}
 			b.ReportMetric(finished/float64(b.N), "finished")
 		})
+	}
+}
+
+// leaseHistory returns the history of one client that sends the requests of each round, for the leases 1 to n.
+func leaseHistory(tb testing.TB, n int, round func(id kv.LeaseID) []kv.Request) (h linearize.History) {
+	tb.Helper()
+	store := machine.New(machine.DefaultConfig(1))
+	store.Promote(0, 0)
+	for i := range n {
+		for _, r := range round(kv.LeaseID(i + 1)) {
+			response, err := store.Apply(0, r)
+			if err != nil {
+				tb.Fatal(err)
+			}
+			now := int64(2 * len(h))
+			h = append(h, linearize.Operation{
+				Call: now, Return: now + 1, Request: r, Outcome: linearize.Completed, Response: response,
+			})
+		}
+	}
+	return h
+}
+
+// Many leases are alive at once, or many lease requests share one revision.
+func BenchmarkLeases(b *testing.B) {
+	grant := func(id kv.LeaseID) kv.Request { return kv.LeaseGrantRequest{ID: id, TTL: 60} }
+	for _, tc := range []struct {
+		name  string
+		round func(id kv.LeaseID) []kv.Request
+	}{
+		{"with keys", func(id kv.LeaseID) []kv.Request {
+			return []kv.Request{grant(id), kv.PutRequest{Key: fmt.Sprint(id), Lease: id}}
+		}},
+		{"without writes", func(id kv.LeaseID) []kv.Request {
+			return []kv.Request{grant(id), kv.LeaseKeepAliveRequest{ID: id}, kv.Get("x")}
+		}},
+	} {
+		for _, n := range []int{500, 5000} {
+			b.Run(fmt.Sprintf("%s/leases=%d", tc.name, n), func(b *testing.B) {
+				benchmark(b, leaseHistory(b, n, tc.round), linearize.Options{})
+			})
+		}
 	}
 }

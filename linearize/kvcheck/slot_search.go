@@ -26,9 +26,9 @@ func (rp *replayer) linearizeReadSlot(from int) int {
 		return to
 	}
 
-	deadline := rp.firstReturn[to]
-	g := &slotSearch{replayer: rp, remaining: ops, bestScore: math.MinInt64, nextReturn: deadline}
+	g := &slotSearch{replayer: rp, remaining: ops, bestScore: math.MinInt64}
 	rp.sortByLikelyOrder(g.remaining)
+	g.deadlines = rp.deadlinesOf(g.remaining, rp.firstReturn[to])
 	g.needed = rp.neededLeases(to)
 	g.maxScore = g.maxLeaseScore(ops)
 
@@ -46,12 +46,7 @@ func (rp *replayer) linearizeReadSlot(from int) int {
 		return -1
 	}
 
-	// Replay the best order. Each operation takes effect before any later one returns.
-	deadlines := make([]int64, len(g.best))
-	for k := len(g.best) - 1; k >= 0; k-- {
-		deadline = min(deadline, rp.history[g.best[k]].Return)
-		deadlines[k] = deadline
-	}
+	deadlines := rp.deadlinesOf(g.best, rp.firstReturn[to])
 	for k, i := range g.best {
 		rp.replay(&rp.history[i], deadlines[k])
 	}
@@ -63,6 +58,22 @@ func (rp *replayer) linearizeReadSlot(from int) int {
 	return to
 }
 
+// deadlinesOf returns a deadline for each of ops (history indices), which must take effect before it or any later one
+// returns. nextReturn is the earliest return after ops, and becomes an extra element at the end.
+func (rp *replayer) deadlinesOf(ops []int, nextReturn int64) []int64 {
+	deadlines := make([]int64, len(ops)+1)
+	deadlines[len(ops)] = nextReturn
+	rp.updateDeadlines(ops, deadlines)
+	return deadlines
+}
+
+// updateDeadlines recomputes the first len(ops) deadlines from the one that follows them.
+func (rp *replayer) updateDeadlines(ops []int, deadlines []int64) {
+	for k, i := range slices.Backward(ops) {
+		deadlines[k] = min(deadlines[k+1], rp.history[i].Return)
+	}
+}
+
 // sortByLikelyOrder sorts ops (history indices) into the order that slotSearch tries first: that of the applied log,
 // as far as it is known, and otherwise that of the calls.
 //
@@ -70,6 +81,8 @@ func (rp *replayer) linearizeReadSlot(from int) int {
 // is valid too, but implies that the lease expired at once. The search may never correct that, because it varies the
 // end of the order first, and seven concurrent operations already have more than maxSlotOrders orders.
 func (rp *replayer) sortByLikelyOrder(ops []int) {
+	misses := slices.DeleteFunc(slices.Clone(ops), func(i int) bool { return !mayMissLease(rp.history[i].Response) })
+
 	// missedBy counts the concurrent reads that missed each grant. The more there are, the later it took effect.
 	missedBy := map[int]int{}
 	for _, i := range ops {
@@ -79,7 +92,7 @@ func (rp *replayer) sortByLikelyOrder(ops []int) {
 			continue
 		}
 
-		for _, j := range ops {
+		for _, j := range misses {
 			read := &rp.history[j]
 			concurrent := read.Call <= grant.Return && grant.Call <= read.Return
 			if concurrent && reportsLeaseAbsent(read.Response, granted.ID) {
@@ -95,6 +108,19 @@ func (rp *replayer) sortByLikelyOrder(ops []int) {
 			cmp.Compare(rp.history[a].Call, rp.history[b].Call),
 		)
 	})
+}
+
+// mayMissLease reports whether reportsLeaseAbsent is true for resp and any lease.
+func mayMissLease(resp kv.Response) bool {
+	switch resp := resp.(type) {
+	case kv.LeaseKeepAliveResponse:
+		return reportsLeaseAbsent(resp, resp.ID)
+	case kv.LeaseTimeToLiveResponse:
+		return reportsLeaseAbsent(resp, resp.ID)
+	case kv.LeaseListResponse:
+		return true
+	}
+	return false
 }
 
 // reportsLeaseAbsent reports whether resp says that lease id does not exist.
@@ -124,8 +150,8 @@ func (rp *replayer) logIndex(i int) uint64 {
 type slotSearch struct {
 	*replayer
 	remaining, order []int
-	// nextReturn is the earliest return time of any operation at a higher revision than the operations being ordered.
-	nextReturn int64
+	// deadlines is the result of deadlinesOf for remaining.
+	deadlines []int64
 	// best is the best valid order of operations found so far. Orders are ranked by the leases that they leave alive,
 	// because later responses may need those leases.
 	best []int
@@ -155,11 +181,7 @@ func (g *slotSearch) run() bool {
 	}
 
 	// An operation can come next only if it was called by the earliest return of those that must follow.
-	soonest := g.nextReturn
-	for _, i := range g.remaining {
-		soonest = min(soonest, g.history[i].Return)
-	}
-
+	soonest := g.deadlines[0]
 	for k, i := range g.remaining {
 		op := &g.history[i]
 		if op.Call > soonest {
@@ -178,12 +200,7 @@ func (g *slotSearch) run() bool {
 		}
 
 		changed := g.store.Mark() != mark
-		remaining := g.remaining
-		g.remaining = slices.Delete(slices.Clone(remaining), k, k+1)
-		g.order = append(g.order, i)
-		done := g.run()
-		g.remaining = remaining
-		g.order = g.order[:len(g.order)-1]
+		done := g.runAfter(k)
 		g.store.Undo(mark)
 
 		if done {
@@ -196,15 +213,30 @@ func (g *slotSearch) run() bool {
 	return false
 }
 
+// runAfter calls run with g.remaining[k] moved to the end of g.order, and then moves it back. It touches only the
+// operations up to k, which is usually 0, because a revision without writes can have very many.
+func (g *slotSearch) runAfter(k int) (done bool) {
+	remaining, deadlines := g.remaining, g.deadlines
+	chosen := remaining[k]
+	copy(remaining[1:], remaining[:k])
+	g.updateDeadlines(remaining[1:k+1], deadlines[1:])
+	g.remaining, g.deadlines, g.order = remaining[1:], deadlines[1:], append(g.order, chosen)
+
+	done = g.run()
+
+	copy(remaining, remaining[1:k+1])
+	remaining[k] = chosen
+	g.updateDeadlines(remaining[:k+1], deadlines)
+	g.remaining, g.deadlines, g.order = remaining, deadlines, g.order[:len(g.order)-1]
+	return done
+}
+
 // maxLeaseScore returns an upper bound on the leaseScore of any order of ops (history indices). An order that reaches
 // it is at least as good as any other for all later responses.
 func (g *slotSearch) maxLeaseScore(ops []int) int64 {
-	// mayBeAlive ignores timed-out grants that no order must use.
+	// mayBeAlive holds only the leases that ops can change. It ignores timed-out grants that no order must use.
 	mayBeAlive := map[kv.LeaseID]bool{}
 	usedGrants := g.store.UsedGrants()
-	for id := range g.store.LiveLeases() {
-		mayBeAlive[id] = true
-	}
 	granted := map[kv.LeaseID]bool{}
 	for _, i := range ops {
 		if resp, ok := g.history[i].Response.(kv.LeaseGrantResponse); ok {
@@ -216,7 +248,7 @@ func (g *slotSearch) maxLeaseScore(ops []int) int64 {
 	// A lease that was seen alive, but neither exists nor is granted here, uses up a timed-out grant.
 	for _, i := range ops {
 		eachObservedLease(&g.history[i], func(id kv.LeaseID, exists bool) {
-			if exists && !mayBeAlive[id] {
+			if exists && !mayBeAlive[id] && !g.store.IsLeaseAlive(id) {
 				mayBeAlive[id] = true
 				usedGrants++
 			}
@@ -230,11 +262,14 @@ func (g *slotSearch) maxLeaseScore(ops []int) int64 {
 		}
 	}
 
-	n := -g.grantCost(usedGrants)
+	n := g.liveWeight() - g.grantCost(usedGrants)
 	//castaway:unordered the loop computes a sum, which does not depend on iteration order
 	for id, exists := range mayBeAlive {
-		if exists {
+		switch isAlive := g.store.IsLeaseAlive(id); {
+		case exists && !isAlive:
 			n += g.leaseWeight(id)
+		case !exists && isAlive:
+			n -= g.leaseWeight(id)
 		}
 	}
 	return n
@@ -257,10 +292,17 @@ func (g *slotSearch) hasConflictingTTLs(ops []int) bool {
 
 // leaseScore rates the order of operations being tried by a weighted count of the leases that it leaves alive, less the
 // timed-out grants that it uses up. Higher is better, because later responses may need those leases and grants.
-func (g *slotSearch) leaseScore() int64 {
-	n := -g.grantCost(g.store.UsedGrants())
-	for id := range g.store.LiveLeases() {
-		n += g.leaseWeight(id)
+func (g *slotSearch) leaseScore() int64 { return g.liveWeight() - g.grantCost(g.store.UsedGrants()) }
+
+// liveWeight returns the total leaseWeight of the live leases. It visits only those in g.needed, since all others
+// weigh 1.
+func (g *slotSearch) liveWeight() int64 {
+	n := int64(g.store.NumLiveLeases())
+	//castaway:unordered the loop computes a sum, which does not depend on iteration order
+	for id, isNeeded := range g.needed {
+		if isNeeded && g.store.IsLeaseAlive(id) {
+			n += g.leaseWeight(id) - 1
+		}
 	}
 	return n
 }

@@ -11,11 +11,6 @@ import (
 // leaseTTL is the TTL of all generated leases, in seconds.
 const leaseTTL = 5
 
-// isAlive reports whether lease id currently exists in s.
-func isAlive(s *spec.Store, id kv.LeaseID) bool {
-	return slices.Contains(slices.Collect(s.LiveLeases()), id)
-}
-
 // randomLeaseRequest returns a lease request, a compaction, a put that may use a lease, or a read at a past revision.
 func randomLeaseRequest(choose Chooser, s *spec.Store) kv.Request {
 	id := kv.LeaseID(1 + choose(2))
@@ -42,7 +37,7 @@ func randomLeaseRequest(choose Chooser, s *spec.Store) kv.Request {
 func respond(s *spec.Store, r kv.Request) kv.Response {
 	switch r := r.(type) {
 	case kv.LeaseGrantRequest:
-		if isAlive(s, r.ID) || !s.ApplyLease(r, nil) {
+		if s.IsLeaseAlive(r.ID) || !s.ApplyLease(r, nil) {
 			return nil
 		}
 		return kv.LeaseGrantResponse{Header: Header(s.Revision()), ID: r.ID, TTL: r.TTL}
@@ -53,14 +48,14 @@ func respond(s *spec.Store, r kv.Request) kv.Response {
 		return kv.LeaseRevokeResponse{Header: Header(s.Revision())}
 	case kv.LeaseKeepAliveRequest:
 		resp := kv.LeaseKeepAliveResponse{Header: Header(s.Revision()), ID: r.ID}
-		if isAlive(s, r.ID) {
+		if s.IsLeaseAlive(r.ID) {
 			resp.TTL = leaseTTL
 		}
 		return resp
 	case kv.LeaseTimeToLiveRequest:
 		// A TTL of −1 means that the lease does not exist. For a live one, the checkers accept any remaining TTL.
 		resp := kv.LeaseTimeToLiveResponse{Header: Header(s.Revision()), ID: r.ID, TTL: -1}
-		if isAlive(s, r.ID) {
+		if s.IsLeaseAlive(r.ID) {
 			resp.TTL, resp.Granted = 3, leaseTTL
 			for pair := range s.Pairs() {
 				if pair.Lease == r.ID {

@@ -34,7 +34,7 @@ func (s *Store) ApplyLogged(r kv.Request) error {
 	}
 
 	grant, grants := r.(kv.LeaseGrantRequest)
-	if l := s.leases[grant.ID]; grants && l != nil && l.state != leaseAbsent {
+	if grants && s.IsLeaseAlive(grant.ID) {
 		return kv.ErrLeaseExists
 	}
 

@@ -56,8 +56,7 @@ func (s *Store) Undo(mark int) {
 				last.key.past = last.key.past[:len(last.key.past)-1]
 			}
 		case last.lease != nil:
-			last.lease.state = last.state
-			last.lease.ttl = last.ttl
+			s.assignLease(last.lease, last.state, last.ttl)
 			if last.grant != nil {
 				last.grant.used = false
 			}

@@ -49,9 +49,19 @@ func (s *Store) setLease(l *lease, state leaseState, ttl kv.TTL) {
 	}
 
 	s.toggleLeaseDigest(l)
-	l.state = state
-	l.ttl = ttl
+	s.assignLease(l, state, ttl)
 	s.toggleLeaseDigest(l)
+}
+
+// assignLease sets l's state and granted TTL, and keeps count of the live leases.
+func (s *Store) assignLease(l *lease, state leaseState, ttl kv.TTL) {
+	if l.state != leaseAbsent {
+		s.numLiveLeases--
+	}
+	if state != leaseAbsent {
+		s.numLiveLeases++
+	}
+	l.state, l.ttl = state, ttl
 }
 
 // toggleLeaseDigest XORs the hash of l, if it is alive, into the store's digest. A second call removes it again.
@@ -106,6 +116,15 @@ func (s *Store) SetGrantDeadline(t int64) { s.grantDeadline = t }
 // UsesLeases reports whether the store has held any lease, even one that has since ended or been undone.
 func (s *Store) UsesLeases() bool { return len(s.leases) > 0 }
 
+// IsLeaseAlive reports whether LiveLeases includes id.
+func (s *Store) IsLeaseAlive(id kv.LeaseID) bool {
+	l := s.leases[id]
+	return l != nil && l.state != leaseAbsent
+}
+
+// NumLiveLeases returns the number of LiveLeases.
+func (s *Store) NumLiveLeases() int { return s.numLiveLeases }
+
 // LiveLeases returns the leases that are alive, in random order.
 func (s *Store) LiveLeases() iter.Seq[kv.LeaseID] {
 	return func(yield func(kv.LeaseID) bool) {
@@ -133,8 +152,7 @@ func (s *Store) LeasesWithKeys() (ids []kv.LeaseID) {
 // observeAlive reports whether lease id can be alive now. If only a grant with an unknown outcome can explain that,
 // it creates the lease.
 func (s *Store) observeAlive(id kv.LeaseID) bool {
-	l := s.leases[id]
-	return (l != nil && l.state != leaseAbsent) || s.useUnknownGrant(id, 0)
+	return s.IsLeaseAlive(id) || s.useUnknownGrant(id, 0)
 }
 
 // findUnknownGrant returns the index of an unused timed-out grant that was called by the deadline and can create lease

@@ -23,6 +23,8 @@ type Store struct {
 	keys      map[string]*KeyState
 	sorted    sortedKeys
 	leases    map[kv.LeaseID]*lease
+	// numLiveLeases counts the leases that aren't leaseAbsent.
+	numLiveLeases int
 	// changed is set once the current request has modified a key, and so will increment the revision.
 	changed bool
 	// oldestKept is the revision below which old versions of keys were dropped to save memory.
