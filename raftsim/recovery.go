@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/kv/machine"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/internal/storage"
@@ -83,13 +84,13 @@ func (w *World) committedPrefix(h *host) raft.Index {
 	return w.safety.CommittedPrefix(h.offlineCore, limit)
 }
 
-// backup is a named snapshot of a member's state machine, kept outside the cluster as by `etcdctl snapshot save`.
+// backup is a snapshot of a member's state machine, kept outside the cluster as by `etcdctl snapshot save`.
 type backup struct {
-	name string
 	last raft.Position
 	// digest is a hash of the committed log entries that the backup covers.
 	digest uint64
-	state  string
+	// state is a clone that never changes, so it shares most of its memory with the member and with other backups.
+	state *machine.Machine
 }
 
 // execSaveSnapshot saves a.Member's state machine as the backup a.Name, like `etcdctl snapshot save`.
@@ -107,26 +108,18 @@ func (w *World) execSaveSnapshot(a action.SaveSnapshot) (skipReason trace.Cause)
 		a.Member = action.Target(h.id)
 		w.traceAction(a)
 
-		var state bytes.Buffer
-		_ = h.replica.Machine().Save(&state) // writing to memory can't fail
-		b := backup{name: a.Name, last: raft.Position{Term: h.term, Index: h.replica.Applied()}, state: state.String()}
-		b.digest = w.safety.CommittedDigest(b.last.Index)
-
-		// Clones of the world share w.backups, so replace the slice instead of modifying it.
-		others := slices.DeleteFunc(slices.Clone(w.backups), func(old backup) bool { return old.name == a.Name })
-		w.backups = slices.Concat(others, []backup{b})
+		last := raft.Position{Term: h.term, Index: h.replica.Applied()}
+		w.backups.Set(a.Name, &backup{last, w.safety.CommittedDigest(last.Index), h.replica.Machine().CloneState()})
 		return trace.NoCause
 	})
 }
 
 // execRestoreSnapshot restarts a.Members as a new cluster from the backup a.Name, like `etcdutl snapshot restore`.
 func (w *World) execRestoreSnapshot(a action.RestoreSnapshot) (skipReason trace.Cause) {
-	i := slices.IndexFunc(w.backups, func(b backup) bool { return b.name == a.Name })
-	if i < 0 {
+	b, ok := w.backups.Get(a.Name)
+	if !ok {
 		return trace.CauseNoBackup
 	}
-
-	b := w.backups[i]
 	if w.safety.CommittedDigest(b.last.Index) != b.digest {
 		return trace.CauseOtherCluster // an earlier recovery has discarded entries that the backup contains
 	}
@@ -145,16 +138,19 @@ func (w *World) execRestoreSnapshot(a action.RestoreSnapshot) (skipReason trace.
 	members.Voters = slices.Compact(members.Voters)
 
 	w.traceAction(a)
-	w.restoreBackup(&b, members, a.Bump)
+	w.restoreBackup(b, members, a.Bump)
 	return trace.NoCause
 }
 
 // restoreBackup starts members as a new cluster from b, raising the revision by bump like etcdutl's --bump-revision.
 func (w *World) restoreBackup(b *backup, members raft.Configuration, bump kv.Revision) {
+	var state bytes.Buffer
+	_ = b.state.Save(&state) // writing to memory can't fail
+
 	var file strings.Builder
 	cluster := replica.Backup{Last: b.last, Members: members, Bump: bump}
 	config := w.replicaConfig(w.host(members.Voters[0]))
-	name, log, err := cluster.Restore(config.Machine, strings.NewReader(b.state), &file)
+	name, log, err := cluster.Restore(config.Machine, &state, &file)
 	if err != nil {
 		panic("raftsim: " + err.Error()) // the state was saved by a member, and can't be damaged
 	}

@@ -1,9 +1,11 @@
 package raftsim
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
+	"github.com/castaway-kv/castaway/internal/cow"
 	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/kv/mvcc"
 	"github.com/castaway-kv/castaway/linearize"
@@ -49,7 +51,8 @@ type World struct {
 	clusterCreatedAt unit.Time
 	// inheritedIndexes holds, for each disaster recovery, the last log index that the new cluster kept.
 	inheritedIndexes []raft.Index
-	backups          []backup
+	// backups holds the saved snapshots by name.
+	backups cow.Map[string, *backup]
 
 	network  network.Network
 	operator operator
@@ -112,6 +115,7 @@ func New(c Config) (*World, error) {
 		network:       network.New(rng, c.Network),
 		record:        record.NewLog(),
 		safety:        safety.New(c.Members),
+		backups:       cow.NewMap[string, *backup](cmp.Less[string]),
 		actionTimer:   stoppedTimer,
 		clientIndexes: indexClients(c.Clients),
 	}
@@ -289,6 +293,7 @@ func (w *World) Clone() *World {
 	c.queue = w.queue.clone()
 	c.network = w.network.Clone()
 	c.operator = w.operator.clone()
+	c.backups = w.backups.Clone()
 	c.triggers = slices.Clone(w.triggers)
 	c.skips = slices.Clip(w.skips)
 	c.hosts = slices.Clone(w.hosts)

@@ -1,6 +1,7 @@
 package scenario
 
 import (
+	"fmt"
 	"os"
 	"slices"
 	"strings"
@@ -156,6 +157,27 @@ func TestEditedRun(t *testing.T) {
 	}
 }
 
+// A name restores the store as it was when that name was last saved.
+func TestNamedSnapshots(t *testing.T) {
+	for name, value := range map[string]string{"once": "2", "twice": "3"} {
+		r, output := run(t, `castaway 1
+at 1s client you put x 1
+at 1.5s snapshot save twice leader
+at 2s client you put x 2
+at 2.5s snapshot save once leader
+at 3s client you put x 3
+at 3.5s snapshot save twice leader
+at 4s client you put x 4
+at 4.5s client you compaction 5
+at 5s snapshot restore `+name+` S1 S2 S3
+run 7s
+expect value x `+value)
+		if !r.Expectations[0].Holds {
+			t.Errorf("%s:\n%s", name, output)
+		}
+	}
+}
+
 func BenchmarkRun(b *testing.B) {
 	text, err := os.ReadFile("../../examples/cas-counter.scenario")
 	if err != nil {
@@ -171,6 +193,29 @@ func BenchmarkRun(b *testing.B) {
 		if _, err := Run(s, Options{}); err != nil {
 			b.Fatal(err)
 		}
+	}
+}
+
+// Each snapshot has its own name and one more key than the previous one.
+func BenchmarkNamedSnapshots(b *testing.B) {
+	for _, n := range []int{300, 3000} {
+		b.Run(fmt.Sprint(n), func(b *testing.B) {
+			var text strings.Builder
+			fmt.Fprintf(&text, "castaway 1\nrun %dms\n", 2000+20*n)
+			for i := range n {
+				fmt.Fprintf(&text, "at %dms client you put k%d v\nat %[1]dms snapshot save b%[2]d leader\n", 1000+20*i, i)
+			}
+			s, err := Parse(text.String())
+			if err != nil {
+				b.Fatal(err)
+			}
+
+			for b.Loop() {
+				if _, err := Run(s, Options{}); err != nil {
+					b.Fatal(err)
+				}
+			}
+		})
 	}
 }
 
