@@ -276,9 +276,10 @@ async function moves() {
   const p = await new Playground(await browser.newPage()).open(`${server.url}lab.html`);
   const times = [];
   for (let i = 0; i < 100 + rounds; i++) {
-    const isFault = i % 3 === 2;
-    if (isFault) await p.choose("S1");
-    const button = isFault ? p.page.locator(".menu .item").first() : p.button(i % 3 ? "Read" : "Write");
+    // A write is followed by a read and a fault, each of which comes first in its menu.
+    const menu = [null, "More for Ann", "S1"][i % 3];
+    if (menu) await p.choose(menu);
+    const button = menu ? p.page.locator(".menu .item").first() : p.button("Write");
     times.push(await button.evaluate(timeMove));
     await p.rest();
   }
@@ -378,6 +379,7 @@ async function manyRuns() {
     const browser = await startBrowser();
     const page = await browser.newPage({ viewport: { width: 1280, height: 720 } });
     await page.goto(`${server.url}lab.html`);
+    await page.getByRole("button", { name: "View:" }).click();
     await page.getByRole("button", { name: "Many runs" }).waitFor();
     for (const [title, list] of Object.entries(results)) list.push(await page.evaluate(timeQuestion, title));
     await browser.close();
@@ -392,7 +394,7 @@ async function manyRuns() {
   }
 }
 
-/** Runs in the browser: selects a question, or opens the tab with the first one, and waits for all runs. */
+/** Runs in the browser: selects a question, or opens the view with the first one, and waits for all runs. */
 async function timeQuestion(title) {
   const began = performance.now();
   const menu = document.querySelector("[aria-label=Question]");
@@ -400,7 +402,9 @@ async function timeQuestion(title) {
     menu.selectedIndex = [...menu.options].findIndex((option) => option.text === title);
     menu.dispatchEvent(new Event("change"));
   } else {
-    [...document.querySelectorAll(".tabs button")].find((tab) => tab.textContent === "Many runs").click();
+    [...document.querySelectorAll(".menu .item")]
+      .find((item) => item.textContent.startsWith("Many runs"))
+      .click();
   }
 
   const times = { all: 0, longestFrame: 0 };

@@ -29,6 +29,13 @@ test("a live cluster shows its clients and accepts faults", async ({ page, p, se
   await expect(page.getByRole("region", { name: "Store" })).toContainText("green");
   await screenshot(page, "live");
 
+  // Only the member that is cut off still has the old value.
+  await p.choose("More for Guest", "Connect to", old);
+  await page.getByLabel("Command").fill("etcdctl get color --consistency=s");
+  await page.keyboard.press("Enter");
+  await expect(p.card("Guest")).toContainText(`via ${old}`);
+  await expect(p.verdict()).toContainText("1 stale read");
+
   // The past can be viewed but not changed, while the cluster keeps running.
   await page.getByRole("slider").press("Home");
   await expect(p.lastStep()).toContainText("The cluster starts");

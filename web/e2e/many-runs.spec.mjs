@@ -26,9 +26,10 @@ async function runEdited(page, text) {
   await button(page, "Run").click();
 }
 
-/** Opens the tab, and stops it before the first run with 20 seeds. */
+/** Opens the view, and stops it before the first run with 20 seeds. */
 async function openStopped(p) {
-  await button(p.page, "Many runs").click();
+  await p.choose("View:");
+  await p.button("Many runs", p.page.locator(".menu")).click(); // p.show would wait for all the runs
   await p.page.getByLabel("Seeds").waitFor();
   await p.withEngineHeld(async () => {
     await p.page.getByLabel("Seeds").selectOption("50");
@@ -125,8 +126,8 @@ test("the user's own run can be varied and shared, and survives a replay", async
 
   await page.getByLabel("Measurement").selectOption("terms");
   await button(page.locator("main"), "Share").click();
-  expect((await download(page, "Save the plot as PNG")).readUInt32BE(16), "the image's width").toBe(2560);
   const { hash } = new URL(await page.getByLabel("Link").inputValue());
+  expect((await download(page, "Save the plot as PNG")).readUInt32BE(16), "the image's width").toBe(2560);
   await other.page.goto(`file://${join(root, "bin", "site", "castaway.html")}${hash}`);
   await expect(verdict(other.page)).toHaveText("20 of 60 failed");
   await expect(other.page.getByLabel("Measurement")).toHaveValue("terms");

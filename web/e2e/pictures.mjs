@@ -73,7 +73,7 @@ export const pictures = {
     url: "lab.html",
     size: [1100, 660],
     async act(page) {
-      await button(page, "Many runs").click();
+      await new Playground(page).show("Many runs");
       await page.locator(".runs-passed", { hasText: "All" }).waitFor();
     },
   },

@@ -78,10 +78,28 @@ export class Playground extends Site {
     await this.rest();
   }
 
-  /** Presses a button of the lab's header, which a phone has in its menu. */
-  async useTool(name) {
-    const isInMenu = (await this.page.locator("aside > .tabs").count()) > 0;
-    await this.choose(...(isInMenu ? ["Menu", name] : [name]));
+  /** Presses Share or an item under More, and then items of its menu. A phone has Share under More too. */
+  async useTool(name, ...items) {
+    const tools = this.page.locator(".page-tools, aside > .tabs");
+    const direct = this.button(name, tools);
+    if ((await direct.count()) > 0) await this.press(direct);
+    else {
+      await this.press(this.button("More", tools));
+      await this.menu(name);
+    }
+    await this.menu(...items);
+  }
+
+  /** Opens a new cluster. */
+  async startOver() {
+    await this.useTool("Start over");
+    await this.rest();
+  }
+
+  /** Presses a button in the bar of Raft's rules, which it opens if necessary, and then items of its menu. */
+  async chooseRule(name, ...items) {
+    if ((await this.page.locator(".rules").count()) === 0) await this.choose("Raft’s rules");
+    await this.choose(name, ...items);
   }
 
   /** Plays a question to its answer. */
@@ -120,12 +138,13 @@ export class Playground extends Site {
     return { x: (a.x + b.x + a.width) / 2, y: (a.y + b.y + a.height) / 2 };
   }
 
-  /** Shows Members, Space-time, Many runs or Scenario. */
+  /** Shows Cluster, Members, Space-time, Many runs or Scenario. */
   async show(view) {
-    await this.useTool(view);
+    if ((await this.button("View:").count()) > 0) await this.choose("View:", view);
+    else await this.useTool(view);
   }
 
-  /** Runs a text in the Scenario tab. */
+  /** Runs a text in the Scenario view. */
   async edit(text) {
     await this.show("Scenario");
     await this.editor().fill(text);

@@ -93,7 +93,8 @@ export async function record(browser, url) {
   await lab.client("Bob", "Write tacos");
   await expect(lab.headline()).toContainText("Two leaders, but only");
 
-  await lab.move("Quorum");
+  await lab.chooseRule("Quorum");
+  await lab.rest();
   await expect(lab.verdict()).toContainText("Not linearizable");
   await lab.capture(2 * readingTime);
   await page.close();

@@ -11,7 +11,7 @@ const castaway = (input, ...args) => execFileSync(binary, [...args, "-"], { inpu
 /** Opens a file through the file picker. */
 async function openFile(p, content) {
   const picker = p.page.waitForEvent("filechooser");
-  await p.button("Questions").click();
+  await p.button("More").click();
   await p.button("Open a file", p.page.locator(".menu")).click();
   await (await picker).setFiles({
     name: "my.scenario",
@@ -74,7 +74,7 @@ test("files: castaway play FILE opens one, and so does the picker", async ({ p, 
   await p.open(`${servers.add(await servePlayground(file)).url}lab.html#file`);
   await p.show("Scenario");
   await expect(p.editor()).toHaveValue(readFileSync(file, "utf8"));
-  await p.move("Menu", "Start over");
+  await p.startOver();
   await p.move("S2", "Crash");
   const run = await p.summary();
   await openFile(p, faultFree);
@@ -158,7 +158,8 @@ test("a link can be copied, and can hide the scenario", async ({ page, p, other,
   await expect(page.getByText("Copied.")).toBeVisible();
   await other.open(await page.evaluate(() => navigator.clipboard.readText()));
   await expect(other.lastStep()).toContainText("Crash S2");
-  await expect(other.button("Scenario")).toHaveCount(0);
+  await other.choose("View:");
+  await expect(other.page.locator(".menu .item").last()).toContainText("Many runs");
 });
 
 test("reload: keeps a draft", async ({ p }) => {
@@ -179,11 +180,15 @@ test("embedded: honours the embed, at and keys parameters", async ({ page, p }) 
   await expect(page.locator(".blank")).toHaveCount(0);
   await audit(page, "embedded");
 
+  await p.open("lab.html?embed=cluster,logs,store,history,verdict,rules");
+  for (const name of ["Newest log", "No requests to check yet", "Requests", "Enlarge the logs"])
+    await expect(p.button(name)).toBeVisible();
+
   await p.open("lab.html?embed=console,leases,verdict,messages");
   await expectResponsive(p);
   await expect(p.verdict()).toContainText("Linearizable");
   await expect(page.getByRole("region", { name: "Store" })).toContainText("works");
-  await p.show("Space-time");
+  await p.choose("Space-time");
   await expect(page.locator(".spacetime .f-message").last()).toBeVisible();
 });
 

@@ -100,13 +100,13 @@ test("0.1: all four lab runs and the unrun text open", async ({ page, p, context
   await tab.open();
   const { sessionVisit, sessionPreviousVisit, localVisit, localPreviousVisit } = expected.labRuns;
   for (const [i, lines] of [sessionVisit, sessionPreviousVisit, localVisit, localPreviousVisit].entries()) {
-    await tab.choose("Menu", "Recent runs");
+    await tab.useTool("Recent runs");
     await expect(tab.page.locator(".version")).toHaveCount(4);
     await tab.press(tab.page.locator(".version").nth(i));
     await tab.show("Scenario");
     if (lines === localVisit) {
       await expect(tab.editor()).toHaveValue(expected.unrunText);
-      await tab.choose("Cluster");
+      await tab.show("Cluster");
       await expect(tab.story()).toContainText(lines[0]);
     } else {
       for (const line of lines) await expect(tab.editor()).toHaveValue(RegExp(line));

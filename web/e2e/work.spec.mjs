@@ -46,7 +46,7 @@ async function checkLooks(page, name) {
 }
 
 async function expectRuns(p, names) {
-  await p.choose("Menu", "Recent runs");
+  await p.useTool("Recent runs");
   await expect(versions(p.page)).toHaveText(names);
   await p.key("Escape");
 }
@@ -118,7 +118,7 @@ test.describe("the lab", () => {
     await expect(p.button("3 members")).toBeVisible();
     await expectRuns(p, ["isolate S3", "put mine 1", /crash (leader|S1)$/, /put question 1$/]);
 
-    await p.choose("Menu", "Recent runs");
+    await p.useTool("Recent runs");
     await checkLooks(page, "recent-runs");
     const row = page.locator(".versions li", { hasText: "put mine 1" });
     expect(await download(page, button(row, "Download"))).toContain("put mine 1");
@@ -210,7 +210,7 @@ test.describe("the lab", () => {
     const link = `lab.html${execFileSync(binary, ["link", "-"], { input: task, encoding: "utf8" }).trim()}`;
     await p.open(link);
     await p.move("S2", "Crash");
-    await p.move("Menu", "Start over");
+    await p.startOver();
     await p.type("put other 1");
 
     const next = await openLab(context, link);
@@ -224,7 +224,7 @@ test.describe("the lab", () => {
     await p.show("Scenario");
     await p.editor().fill("# a thought");
     expect(await download(page, button(page, "Save as a file"))).toBe("# a thought");
-    await p.move("Menu", "Start over");
+    await p.startOver();
 
     const next = await openLab(context);
     await expect(next.page.getByLabel("Command")).toHaveValue("put unsent");
@@ -240,7 +240,7 @@ test.describe("the lab", () => {
       () => p.type("put a 1"),
       () => p.type("watch a"),
       () => p.client("Bob", "Lock"),
-      () => p.choose("Quorum"),
+      () => p.chooseRule("Quorum"),
       () => p.choose("Back").then(() => p.choose("S3", "Crash")),
       () => p.choose("Undo"),
       () => p.show("Scenario").then(() => p.choose("Another seed")),
@@ -275,7 +275,7 @@ test.describe("the lab", () => {
     const changed = await openLab(context);
     await expect(changed.notice()).toContainText("plays them out differently");
 
-    await changed.choose("Menu", "Recent runs");
+    await changed.useTool("Recent runs");
     await changed.press(versions(changed.page).last());
     await expect(changed.notice()).toContainText("can’t be opened");
     await changed.type("put more 1");
@@ -317,7 +317,7 @@ test.describe("the lab", () => {
   test("full storage is reported, evicts nothing, and recovers after a discard", async ({ p, page }) => {
     await p.open();
     await p.type(`put old ${"x".repeat(2000)}`);
-    await p.move("Menu", "Start over");
+    await p.startOver();
     await page.evaluate(() => {
       for (let size = 1 << 22, i = 0; size >= 1; i++) {
         try {
@@ -334,7 +334,7 @@ test.describe("the lab", () => {
     await expect(page.getByRole("alert")).toContainText("isn’t saved");
     await expect(p.story()).toContainText("put new 1");
 
-    await p.choose("Menu", "Recent runs");
+    await p.useTool("Recent runs");
     await expect(versions(page)).toHaveText(["put new 1", /^put old/]);
     await button(page, "Discard").last().click();
     await button(page, "Discard for good").click();
@@ -353,7 +353,7 @@ test.describe("the lab", () => {
     await expect(page.getByRole("alert")).toHaveCount(0);
     await p.type("put mine 1");
     await button(page.getByRole("alert"), "OK").click();
-    await p.move("Menu", "Start over");
+    await p.startOver();
     await p.choose("Back to your run");
     await expect(p.story()).toContainText("put mine 1");
   });

@@ -18,9 +18,8 @@ import { LogTablePane } from "./log-table";
 import { Menu } from "./menu";
 import { clearAddress, openExample, returnToRun } from "./open";
 import { ClusterPane, LogsPane, MembersPane, StatusBar, StorePane } from "./panes";
-import { questionInAddress } from "./question-menu";
 import { questions } from "./questions";
-import { Rules, Weakness } from "./rules";
+import { Rules, RulesButton, showsRules, Weakness } from "./rules";
 import { previousVisit, setVisitAside } from "./saved-visit";
 import { SpaceTime } from "./spacetime";
 import { Stage } from "./stage";
@@ -43,7 +42,7 @@ export function App({ player }: { player: Player }) {
       {hasRun ? (
         <Lab player={player} />
       ) : (
-        <Loading question={questions.find((q) => q.name === questionInAddress())} />
+        <Loading question={questions.find((q) => q.name === urlParams.question)} />
       )}
       {!urlParams.embed && <SiteFooter />}
       <Notices player={player} />
@@ -67,6 +66,10 @@ function Lab({ player }: { player: Player }) {
   const staged = canSwap ? onStage.value : "Cluster";
   const hasTitle = !hasTabs && !embed;
   const hasStory = isShown("Story") && current !== "Many runs";
+  const hasStatusBar = current === "Cluster" || current === "Members";
+  // Without the button that opens them, the rules are visible all the time.
+  const hasRulesButton = hasTitle && hasStatusBar;
+  const hasRules = current !== "Many runs" && shows("Rules") && (showsRules.value || !hasRulesButton);
 
   return (
     <div class={classes("lab", !hasStory && "wide", embed !== null && "embedded")}>
@@ -80,12 +83,12 @@ function Lab({ player }: { player: Player }) {
         )}
         {current === "Space-time" && <SpaceTime player={player} />}
         {current === "Scenario" && <ScenarioEditor player={player} />}
-        {(current === "Cluster" || current === "Members") && (
+        {hasStatusBar && (
           <>
             {staged === "Cluster" && isShown("Figure") && <Stage player={player} />}
             {staged === "Logs" && <LogTablePane player={player} />}
             {staged === "Store" && <StorePane player={player} isLarge />}
-            <StatusBar player={player} />
+            <StatusBar player={player}>{hasRulesButton && <RulesButton player={player} />}</StatusBar>
             <div class="lower">
               {current === "Members" && <MembersPane player={player} />}
               {current === "Cluster" &&
@@ -109,7 +112,7 @@ function Lab({ player }: { player: Player }) {
         {current !== "Many runs" && isShown("Controls") && <Controls player={player} hasUndo={!hasTitle} />}
         <Announcer player={player} />
       </aside>
-      {current !== "Many runs" && shows("Rules") && <Rules player={player} />}
+      {hasRules && <Rules player={player} />}
     </div>
   );
 }

@@ -6,7 +6,7 @@ import { parseUrlParams } from "./url-params";
 
 /** What to know about the properties that need more than a fault. */
 const advice: Partial<Record<string, string>> = {
-  Fencing: "To pause a client, add a line such as “at 3s pause client A 10s” in the Scenario tab.",
+  Fencing: "To pause a client, add a line such as “at 3s pause client A 10s” in the Scenario view.",
   Liveness: "Then open the cluster’s menu below the figure, and choose More, “End all faults and settle”.",
   Stability: "The lab does not check this property, so count the leaders in the story.",
 };

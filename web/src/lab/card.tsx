@@ -3,34 +3,19 @@ import { Face } from "../shared/figure/drawings";
 import { Icon, type IconName } from "../shared/figure/targets";
 import type { Player } from "../shared/player";
 import { MenuButton, type MenuItem, type MenuPage } from "./menu";
-/** A client, with a button for each of the usual commands. They are typed into its shell, so the story shows them. */
+
+/** A client, with a Write button and a menu. Their commands are typed into its shell, so the story shows them. */
 export function ClientCard({ player, card, isNarrow }: { player: Player; card: Card; isNarrow: boolean }) {
   const { client, name, status, tone, isPaused, dish, jobs } = card;
   const mood = isPaused ? "paused" : tone === "harm" ? "harmed" : tone === "yes" ? "happy" : "calm";
-  const commands = usualCommands(player, card);
   const job = jobs.at(-1);
-  const button = ({ label, run }: MenuItem) => (
-    <button key={label} type="button" class="button" disabled={isPaused} onClick={run}>
-      {label}
-    </button>
-  );
 
   return (
     <section class={`card f-tone ${tone}`} aria-label={name}>
       <div class="who">
         {!isNarrow && <Face mood={mood} />}
         <b>{name}</b>
-        {!isNarrow && client && (
-          <MenuButton
-            class="via"
-            page={() => ({
-              title: `${name} uses this member, or the next if it is down`,
-              items: endpointItems(player, card),
-            })}
-          >
-            via S{card.member} <Icon name="down" />
-          </MenuButton>
-        )}
+        {!isNarrow && client && <span class="via">via S{card.member}</span>}
         <small>{status}</small>
       </div>
       {client ? (
@@ -46,14 +31,9 @@ export function ClientCard({ player, card, isNarrow }: { player: Player; card: C
           >
             <Icon name={isPaused ? "play" : "write"} /> {isPaused ? "Wake up" : `Write ${dish}`}
           </button>
-          <MenuButton
-            class="button dots"
-            label={`More for ${name}`}
-            page={() => clientMenu(player, card, isNarrow ? commands : [])}
-          >
-            <Icon name="more" />
+          <MenuButton class="button" label={`More for ${name}`} page={() => clientMenu(player, card)}>
+            <Icon name="down" />
           </MenuButton>
-          {!isNarrow && commands.map(button)}
         </div>
       ) : (
         <p class="job">
@@ -124,7 +104,7 @@ function endpointItems(player: Player, { client, member }: Card): MenuItem[] {
   }));
 }
 
-function clientMenu(player: Player, card: Card, commands: MenuItem[]): MenuPage {
+function clientMenu(player: Player, card: Card): MenuPage {
   const { client, name, jobs, isPaused } = card;
   const hasShell = player.live.value === null;
   // The two clients write different numbers, so that the story can tell their writes apart.
@@ -134,7 +114,7 @@ function clientMenu(player: Player, card: Card, commands: MenuItem[]): MenuPage 
     title: name,
     items: [
       ...jobs.map((job) => stopItem(player, card, job)),
-      ...commands,
+      ...usualCommands(player, card),
       {
         label: "Read the member’s own copy",
         hint: "get lunch --consistency=s",
@@ -153,8 +133,9 @@ function clientMenu(player: Player, card: Card, commands: MenuItem[]): MenuPage 
         icon: "write",
         run: commandHandler(player, card, `for i in {${numbers}}; do etcdctl put n $i; done`),
       },
-      hasShell && {
+      {
         label: "Connect to",
+        hint: `now S${card.member}, or the next if it’s down`,
         icon: "join",
         submenu: endpointItems(player, card),
         separator: true,

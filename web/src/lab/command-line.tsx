@@ -1,6 +1,7 @@
 import { signal } from "@preact/signals";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { type CommandTarget, Input } from "../shared/command-input";
+import { Icon } from "../shared/figure/targets";
 import { type Player, useFrame } from "../shared/player";
 import { pane } from "./state";
 
@@ -51,17 +52,22 @@ export function CommandLine({ player }: { player: Player }) {
     endInput: () => prompt !== "$ " && player.move({ kind: "input", client, text: "\x04" }),
   };
 
-  const select = (name: string) => {
-    choose(name);
+  const other = cards.find((c) => c !== card);
+  const switchClient = () => {
+    choose(other?.client ?? "");
     field.current?.focus();
   };
   return (
     <div class="command-line terminal" onFocusIn={() => setFocus(true)} onFocusOut={() => setFocus(false)}>
-      {cards.map((c) => (
-        <button key={c.client} type="button" aria-pressed={c === card} onClick={() => select(c.client)}>
-          {c.name}
+      {other ? (
+        <button type="button" class="typist" title={`Switch to ${other.name}`} onClick={switchClient}>
+          <span>{card.name}</span> <Icon name="swap" />
         </button>
-      ))}
+      ) : (
+        <b class="typist">
+          <span>{card.name}</span>
+        </b>
+      )}
       <Input session={session} field={field} placeholder="$ type an etcdctl command" />
     </div>
   );

@@ -213,6 +213,12 @@ export function clusterMenu(player: Player, frame: Frame): MenuPage {
         staysOpen: true,
       },
       ...addMemberItems(frame).slice(0, 1),
+      !frame.setup.isLive && {
+        label: "Traffic",
+        hint: "more clients keep sending requests",
+        checked: frame.setup.hasTraffic,
+        run: () => player.move({ kind: "traffic", text: "" }),
+      },
       { label: "Let time pass", icon: "skip", submenu: [1, 10, 60].map(wait) },
       { label: "End all faults", icon: "restart", action: "end-faults" },
       {

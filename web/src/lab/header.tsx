@@ -4,8 +4,8 @@ import { SiteHeader } from "../shared/site-header";
 import { chooseTheme, presenter, type Theme, theme, togglePresenter } from "../shared/theme";
 import { Tabs } from "./controls";
 import { shortcuts } from "./keys";
-import { type Items, MenuButton, openMenu } from "./menu";
-import { openExample, returnToRun } from "./open";
+import { type Items, MenuButton, type MenuItem, openMenu } from "./menu";
+import { chooseFile, openExample, returnToRun } from "./open";
 import { questionMenu } from "./question-menu";
 import { RecentRuns } from "./recent-runs";
 import { previousVisit } from "./saved-visit";
@@ -18,8 +18,9 @@ export function Header({ player, hasTools }: { player: Player; hasTools: boolean
   if (!hasTools) return <SiteHeader current="Lab" />;
   return (
     <SiteHeader current="Lab">
-      <ViewTabs />
-      <MenuButton page={() => questionMenu(player)}>Questions</MenuButton>
+      <MenuButton page={() => ({ title: "View", items: views.filter(isShown).map(viewItem) })}>
+        View: {view.value} <Icon name="down" />
+      </MenuButton>
       <button
         type="button"
         class="text"
@@ -28,8 +29,8 @@ export function Header({ player, hasTools }: { player: Player; hasTools: boolean
       >
         Share
       </button>
-      <MenuButton label="Menu" page={() => ({ title: "The lab", items: labItems(player) })}>
-        <Icon name="menu" />
+      <MenuButton page={() => ({ title: "The lab", items: labItems(player) })}>
+        More <Icon name="down" />
       </MenuButton>
     </SiteHeader>
   );
@@ -39,6 +40,17 @@ const show = (name: View) => {
   view.value = name;
 };
 
+const viewHints: Record<View, string> = {
+  Cluster: "the members, their logs, and the store",
+  Members: "each member’s variables and disk",
+  "Space-time": "every message on a timeline",
+  "Many runs": "a plot of runs with different seeds",
+  Scenario: "your run as text that you can edit",
+};
+
+const viewItem = (name: View): MenuItem => ({ label: name, hint: viewHints[name], run: () => show(name) });
+
+/** An embedded lab has no header, so it offers its views as tabs. */
 export function ViewTabs() {
   const names = views.filter(isShown);
   return names.length > 1 && <Tabs names={names} chosen={view.value} onPick={show} />;
@@ -56,12 +68,8 @@ export function PhoneTabs({ player }: { player: Player }) {
   const menu = () => ({
     title: "The lab",
     items: [
-      ...views
-        .slice(1)
-        .filter(isShown)
-        .map((label) => ({ label, run: () => show(label) })),
-      { label: "Questions", run: () => openMenu(questionMenu(player)), staysOpen: true, separator: true },
-      { label: "Share", run: () => openShareMenu(player), staysOpen: true },
+      ...views.slice(1).filter(isShown).map(viewItem),
+      { label: "Share", run: () => openShareMenu(player), staysOpen: true, separator: true },
       ...labItems(player),
     ],
   });
@@ -72,7 +80,7 @@ export function PhoneTabs({ player }: { player: Player }) {
       onPick={choose}
     >
       <MenuButton class={view.value === "Cluster" ? "" : "chosen"} page={menu}>
-        Menu
+        More
       </MenuButton>
     </Tabs>
   );
@@ -91,6 +99,12 @@ function labItems(player: Player): Items {
     { label: "Projector", checked: presenter.value, run: togglePresenter, separator: true },
   ];
   return [
+    { label: "Questions", run: () => openMenu(questionMenu(player)), staysOpen: true },
+    {
+      label: "Open a file",
+      hint: "a scenario, a fuzzer’s finding, or a failed test",
+      run: () => chooseFile(player),
+    },
     { label: "Start over", run: () => openExample(player, 5) },
     previousVisit() !== undefined && {
       label: "Back to your run",

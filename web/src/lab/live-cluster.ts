@@ -28,6 +28,8 @@ const backgroundPollMs = 250;
 export class LiveCluster implements LiveSource {
   readonly #player: Player;
   readonly #token: string;
+  /** The member that the visitor has chosen for a client. Without a choice, requests go to the leader. */
+  readonly #endpoints = new Map<string, string>();
 
   constructor(player: Player, token: string) {
     this.#player = player;
@@ -72,7 +74,14 @@ export class LiveCluster implements LiveSource {
   }
 
   /** Sends a move to the cluster. That has no shell, so a command must be one of the scenario language. */
-  async move({ kind, text, client }: Move): Promise<Result> {
+  async move({ kind, text, client = "" }: Move): Promise<Result> {
+    if (kind === "connect") {
+      this.#endpoints.set(client, text);
+      this.#player.notice.value = `${client} will send the next requests to ${text}.`;
+      return {};
+    }
+
+    const sender = this.#endpoints.has(client) ? `${client}@${this.#endpoints.get(client)}` : client;
     let refusal =
       "A live cluster takes only faults and single requests. Open its run as a scenario for more.";
     if (!this.#player.isAtPresent.peek()) {
@@ -80,7 +89,7 @@ export class LiveCluster implements LiveSource {
         "The cluster has moved on. Go to the present to act on it, or open the run as a scenario to change its past.";
     } else if (kind === "move" || kind === "type") {
       refusal = await this.#postAction(
-        kind === "move" ? text : `client ${client} ${text.replace(/^\s*etcdctl /, "")}`,
+        kind === "move" ? text : `client ${sender} ${text.replace(/^\s*etcdctl /, "")}`,
       );
     }
     this.#player.notice.value = refusal;

@@ -32,30 +32,31 @@ export function Pane({ name, children }: { name: string; children: ComponentChil
   );
 }
 
-export function StatusBar({ player }: { player: Player }) {
-  const { hasTraffic, isLive } = useFrame(player, "setup");
+/**
+ * Reports whether nothing has happened in the run yet, in which case the controls for inspecting it stay hidden. An
+ * embedded lab always shows the parts that its address asks for.
+ */
+function useIsBlank(player: Player): boolean {
+  return useComputed(() => {
+    const { story, verdict } = player.frame.value as Frame;
+    const hasNoVerdict = verdict.result === "linearizable" && verdict.isEmpty && verdict.numSkipped === 0;
+    return story.length === 0 && hasNoVerdict && !urlParams.embed;
+  }).value;
+}
+
+/** `children` stand next to the cluster's menu. */
+export function StatusBar({ player, children }: { player: Player; children: ComponentChildren }) {
   const size = useComputed(() => player.frame.value?.members.length).value;
+  const isBlank = useIsBlank(player);
   return (
     <div class="row status-bar">
       {isShown("Figure") && (
-        <>
-          <MenuButton page={() => clusterMenu(player, player.frame.value as Frame)}>
-            {size === 1 ? "1 member" : `${size} members`} <Icon name="down" />
-          </MenuButton>
-          <button
-            type="button"
-            class="text"
-            role="switch"
-            aria-checked={hasTraffic}
-            disabled={isLive}
-            title="More clients keep sending requests"
-            onClick={() => player.move({ kind: "traffic", text: "" })}
-          >
-            <i class="switch" /> Traffic
-          </button>
-        </>
+        <MenuButton page={() => clusterMenu(player, player.frame.value as Frame)}>
+          {size === 1 ? "1 member" : `${size} members`} <Icon name="down" />
+        </MenuButton>
       )}
-      {isShown("Verdict") && <VerdictButton player={player} />}
+      {children}
+      {isShown("Verdict") && !isBlank && <VerdictButton player={player} />}
     </div>
   );
 }
@@ -147,6 +148,7 @@ function verdictMenu(player: Player, verdict: Verdict): MenuPage {
 export function LogsPane({ player }: { player: Player }) {
   // The members' timers change with every frame, but their logs don't.
   const text = useComputed(() => JSON.stringify(rowsOf(player))).value;
+  const isBlank = useIsBlank(player);
   const rows = joinEqual(JSON.parse(text));
   const leader = rows.find((row) => row.peers);
   const isTentative = rows.some(
@@ -162,10 +164,10 @@ export function LogsPane({ player }: { player: Player }) {
           </small>
         ) : (
           <small class="end">
-            {isTentative ? "dashed: not known to be committed" : "each term has its own colour"}
+            {isTentative ? "dashed: not known to be committed" : "each term has its own color"}
           </small>
         )}
-        {isShown("Figure") && <EnlargeButton name="Logs" />}
+        {isShown("Figure") && !isBlank && <EnlargeButton name="Logs" />}
       </div>
       <Logs rows={rows} minIndexes={6} compact />
     </Pane>
@@ -213,9 +215,10 @@ export function StorePane({ player, isLarge = false }: { player: Player; isLarge
   const harm = useComputed(() => player.frame.value?.verdict.harm?.text[0]).value;
   const member = useComputed(() => player.frame.value?.store.member).value;
   const hasKeys = useComputed(() => player.frame.value?.store.figures.revisions.keys !== undefined).value;
+  const isBlank = useIsBlank(player);
   useEffect(() => {
     if (!urlParams.embed) showsRequests.value = harm !== undefined;
-  }, [harm !== undefined]);
+  }, [harm !== undefined, isBlank]);
 
   const choose = (label: string, id: number) => ({
     label,
@@ -232,14 +235,18 @@ export function StorePane({ player, isLarge = false }: { player: Player; isLarge
   return (
     <Pane name="Store">
       <div class="row pane-head">
-        <Tabs
-          names={(["Store", "Requests"] as const).filter(isShown)}
-          chosen={showsRequests.value ? "Requests" : "Store"}
-          onPick={(name) => {
-            showsRequests.value = name === "Requests";
-          }}
-        />
-        {!showsRequests.value && member !== 0 && (
+        {isBlank ? (
+          <b>Store</b>
+        ) : (
+          <Tabs
+            names={(["Store", "Requests"] as const).filter(isShown)}
+            chosen={showsRequests.value ? "Requests" : "Store"}
+            onPick={(name) => {
+              showsRequests.value = name === "Requests";
+            }}
+          />
+        )}
+        {!isBlank && !showsRequests.value && member !== 0 && (
           <MenuButton class="via end" page={page}>
             at S{member} <Icon name="down" />
           </MenuButton>

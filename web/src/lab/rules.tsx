@@ -1,8 +1,9 @@
 import { signal, useComputed } from "@preact/signals";
-import { useEffect } from "preact/hooks";
+import { useEffect, useLayoutEffect } from "preact/hooks";
 import { bugs } from "../engine/bugs";
 import { newSearchEngine } from "../engine/search";
 import type { Frame, Setup } from "../engine/types";
+import { Icon } from "../shared/figure/targets";
 import { type Player, useFrame } from "../shared/player";
 import { pageUrl, rulesUrl } from "../shared/site";
 import { bugSearch } from "./bug-search";
@@ -34,15 +35,42 @@ export async function setRule(player: Player, name: string, isOn: boolean): Prom
 
 const setBug = (player: Player, text: string) => player.request({ kind: "setBug", text });
 
+/** Finding the wrong rule is the point of a challenge, so the switches would either give it away or lie. */
+const isSecret = ({ goals, setup }: Frame) => goals.length > 0 && setup.bug !== "";
+
+/** Whether the bar with the switches is open, in a layout that can close it. */
+export const showsRules = signal(false);
+
+/** Opens and closes the bar with the switches. The bar can't be closed while a rule is off. */
+export function RulesButton({ player }: { player: Player }) {
+  const isRuleOff = useComputed(() => {
+    const frame = player.frame.value as Frame;
+    return !isSecret(frame) && frame.setup.rules.some((rule) => !rule.isOn);
+  }).value;
+  useLayoutEffect(() => {
+    if (isRuleOff) showsRules.value = true;
+  }, [isRuleOff]);
+
+  const toggle = () => {
+    showsRules.value = !showsRules.value;
+    // The bar comes last on the page, which would be many presses of Tab away.
+    setTimeout(() => document.querySelector<HTMLElement>(".rules")?.focus());
+  };
+  return (
+    <button type="button" class="text" aria-expanded={showsRules.value} disabled={isRuleOff} onClick={toggle}>
+      Raft’s rules <Icon name="down" />
+    </button>
+  );
+}
+
 /** The switches of Raft's rules. */
 export function Rules({ player }: { player: Player }) {
   const setup = useFrame(player, "setup");
-  // Finding the wrong rule is the point of a challenge, so the switches would either give it away or lie.
-  const isSecret = useFrame(player, "goals").length > 0 && setup.bug !== "";
-  if (isSecret) return <footer class="rules soft">This task doesn’t show which of Raft’s rules hold.</footer>;
+  if (useComputed(() => isSecret(player.frame.value as Frame)).value)
+    return <footer class="rules soft">This task doesn’t show which of Raft’s rules hold.</footer>;
 
   return (
-    <section class="rules" aria-label="Raft’s rules">
+    <section class="rules" aria-label="Raft’s rules" tabIndex={-1}>
       <b class="desk">Raft’s rules</b>
       {setup.rules.map(({ name, text, source, isOn }) => (
         <button

@@ -4,7 +4,6 @@ import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import type { Frame, Line, Step } from "../engine/types";
 import { classes } from "../shared/figure/logs";
 import { type Player, useFrame, waitsAtStop } from "../shared/player";
-import { pageUrl } from "../shared/site";
 import { useSize } from "../shared/size";
 import { formatTime } from "../shared/time";
 import { offerCommand } from "./command-line";
@@ -112,10 +111,6 @@ function Welcome({ player }: { player: Player }) {
       {[...first, rule].map((item) => (
         <Item key={item.label} item={item} onPick={() => item.run?.()} />
       ))}
-      <p class="soft">
-        New to this? Invent <a href={pageUrl("lessons", "01-two-answers")}>Raft</a> or{" "}
-        <a href={pageUrl("lessons", "cas-1-missing-pizza")}>compare-and-swap</a>.
-      </p>
     </div>
   );
 }
@@ -158,7 +153,9 @@ function StoryStep({ player, step, isCurrent, children }: StepProps) {
     >
       <i>
         {number}
-        <button type="button" aria-label={`Unfold step ${number}`} onClick={() => setOpened(true)} />
+        {!isOpened && (
+          <button type="button" aria-label={`Unfold step ${number}`} onClick={() => setOpened(true)} />
+        )}
       </i>
       <button type="button" title={`Go to ${formatTime(time)}`} onClick={() => player.goTo(time, "finish")}>
         {title || "Note"} {duration && <small class={isSlow ? "slow" : undefined}>{duration}</small>}

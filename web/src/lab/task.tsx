@@ -59,7 +59,7 @@ function Outcome({ submission }: { submission: Submission | null }) {
     return (
       <p>
         <b class="problem">This run does not count:</b> {submission.reason}. Undo your changes, or edit them
-        in the Scenario tab.
+        in the Scenario view.
       </p>
     );
   }

@@ -69,7 +69,10 @@ describe.each(Object.entries(drivers))("%s", (engine, start) => {
     ["a lost lock in the single file", `${root}bin/site/castaway.html#lab`],
   ])("%s", async (_, url) => {
     await open(url);
-    for (const name of ["Ann", "Bob"]) await click(`//section[@aria-label="${name}"]//button[.="Lock"]`);
+    for (const name of ["Ann", "Bob"]) {
+      await click(`//button[@aria-label="More for ${name}"]`);
+      await press("lock oven");
+    }
     await see("so Bob waits");
     await click('//button[@aria-label="More for Ann"]');
     for (const label of ["Pause Ann", "lease expires"]) await press(label);
@@ -115,7 +118,7 @@ describe.each(Object.entries(drivers))("%s", (engine, start) => {
 
   test("Many runs", async () => {
     await open("lab.html");
-    await press("Many runs");
+    for (const label of ["View:", "Many runs"]) await press(label);
     await poll('document.querySelector(".plot") !== null').toBe(true);
   });
 

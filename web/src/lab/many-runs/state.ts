@@ -1,4 +1,4 @@
-// The state of the tab. It outlives the components, so that the plot is still there after a replay.
+// The state of the view. It outlives the components, so that the plot is still there after a replay.
 
 import { signal } from "@preact/signals";
 import { measures, noLeader } from "../../engine/measures";
@@ -16,12 +16,12 @@ import { parseVariants, variantShelf } from "./saved-variants";
 export const experiment = signal<Experiment | null>(null);
 export const measure = signal(noLeader);
 export const selection = signal<Pick<Dot, "variant" | "seed"> | null>(null);
-/** The lab's run, as it was when the tab was opened. */
+/** The lab's run, as it was when the view was opened. */
 export const labQuestion = signal(firstQuestion);
 
-/** The URL's fragment when the tab was last opened. */
+/** The URL's fragment when the view was last opened. */
 let lastHash = "";
-/** Whether the runs were stopped only because the tab was closed. */
+/** Whether the runs were stopped only because the view was closed. */
 let isSuspended = false;
 /** The scenario of the replay in the lab, and the visit that it has displaced. */
 let replayed: { text: string; displaced: SavedVisit | null } | null = null;
@@ -44,7 +44,7 @@ export function ask(question: Question): void {
   begin(new Experiment(question.text, question.seeds));
 }
 
-/** Opens the tab with the experiment of a new link, or else with a run that has changed, or else as it was left. */
+/** Opens the view with the experiment of a new link, or else with a run that has changed, or else as it was left. */
 export async function enter(player: Player): Promise<void> {
   const link = parseUrlParams("", location.hash === lastHash ? "" : location.hash);
   lastHash = location.hash;

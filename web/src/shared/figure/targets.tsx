@@ -26,7 +26,6 @@ const icons = {
   lock: "M4 10h14v10H4zM7 10V6a4 4 0 0 1 8 0v4",
   down: "M6 9l5 5 5-5",
   more: "M3.5 10.5h1v1h-1zM10.5 10.5h1v1h-1zM17.5 10.5h1v1h-1z",
-  menu: "M3 5h16M3 11h16M3 17h16",
   enlarge: "M13 3h6v6M19 3l-6 6M9 19H3v-6M3 19l6-6",
   dials: "M3 7h16M3 15h16M8 4v6M14 12v6",
   swap: "M3 7h15l-4-4M19 15H4l4 4",
