@@ -125,13 +125,13 @@ test("the user's own run can be varied and shared, and survives a replay", async
   await checkLooks(page, "many-runs-failing");
 
   await page.getByLabel("Measurement").selectOption("terms");
-  await button(page.locator("main"), "Share").click();
+  await p.useTool("Share");
   const { hash } = new URL(await page.getByLabel("Link").inputValue());
+  await audit(page, "sharing an experiment", ".menu");
   expect((await download(page, "Save the plot as PNG")).readUInt32BE(16), "the image's width").toBe(2560);
   await other.page.goto(`file://${join(root, "bin", "site", "castaway.html")}${hash}`);
   await expect(verdict(other.page)).toHaveText("20 of 60 failed");
   await expect(other.page.getByLabel("Measurement")).toHaveValue("terms");
-  await button(page, "Close").click();
 
   await plot(page).press("Enter");
   await expect(page.locator(".f-member")).toHaveCount(3);

@@ -9,7 +9,7 @@ test("the lab plays a question, and then hands over", main, async ({ page, p, ot
   await expect(page.locator(".answer")).toHaveCount(0);
   await p.rest();
   await expect(page.locator(".answer")).toContainText("no committed write is lost");
-  expect(await p.share()).toMatch(/\/questions\/failover\.html$/);
+  expect(await p.share()).toMatch(/\/lab\.html#q=failover&at=/);
 
   // A changed run survives a reload, and is shared as a run of the lab.
   await p.client("Bob", "Write tacos");

@@ -158,6 +158,57 @@ test("a link can be copied, and can hide the scenario", async ({ page, p, other,
   await expect(page.getByText("Copied.")).toBeVisible();
   await other.open(await page.evaluate(() => navigator.clipboard.readText()));
   await expect(other.lastStep()).toContainText("Crash S2");
+  expect(await other.share()).toContain("&hide=scenario");
+
+  await other.choose("View:");
+  await expect(other.page.locator(".menu .item")).toHaveText([
+    /^Cluster/,
+    /^Members/,
+    /^Space-time/,
+    /^Many runs/,
+  ]);
+  await other.menu("Many runs");
+  await expect(other.button("Table")).toBeVisible();
+  await expect(other.button("Edit variants")).toHaveCount(0);
+  expect(await other.share()).toContain("&hide=scenario");
+});
+
+test("a link stays at the shared moment, even if nothing is in progress there", async ({ p, other }) => {
+  await p.open();
+  await p.client("Ann", "Write pizza");
+  await p.choose("Enlarge the logs");
+  await p.choose("Pause");
+  const clock = await p.clock().textContent();
+  await other.open(await p.share());
+  await other.runFrames(10);
+  await expect(other.clock()).toHaveText(clock);
+  await expect(other.button("Enlarge the cluster")).toBeVisible();
+
+  await other.choose("Play");
+  await other.runFrames(10);
+  await expect(other.clock()).not.toHaveText(clock);
+});
+
+test("a link to a question keeps its moment, and hides the scenario even in an open lab", async ({
+  page,
+  p,
+  other,
+}) => {
+  await p.open("lab.html#q=failover");
+  for (let i = 0; i < 3; i++) await p.choose("Step");
+  const [story, , clock] = await p.summary();
+  await p.choose("Share");
+  await page.getByLabel("hide the scenario").check();
+  const link = await page.getByRole("textbox", { name: "Link" }).inputValue();
+
+  await other.open();
+  await Promise.all([
+    other.page.waitForEvent("load"),
+    other.page.evaluate((url) => location.assign(url), link),
+  ]);
+  await expect(other.story()).toHaveText(story);
+  await other.runFrames(10);
+  await expect(other.clock()).toHaveText(clock);
   await other.choose("View:");
   await expect(other.page.locator(".menu .item").last()).toContainText("Many runs");
 });

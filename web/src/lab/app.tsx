@@ -26,12 +26,13 @@ import { Stage } from "./stage";
 import { onStage, pane, phoneQuery, view } from "./state";
 import { Announcer, Story } from "./story";
 import { Task } from "./task";
-import { isShown, urlParams } from "./url-params";
+import { isShown, reloadOnNewLayout, urlParams } from "./url-params";
 
 const ManyRuns = lazy(async () => (await import("./many-runs/many-runs")).ManyRuns);
 
 export function App({ player }: { player: Player }) {
   const hasRun = useComputed(() => player.frame.value !== null).value;
+  useEffect(reloadOnNewLayout, []);
   const startAgain = () => {
     setVisitAside();
     clearAddress();

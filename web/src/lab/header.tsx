@@ -4,6 +4,7 @@ import { SiteHeader } from "../shared/site-header";
 import { chooseTheme, presenter, type Theme, theme, togglePresenter } from "../shared/theme";
 import { Tabs } from "./controls";
 import { shortcuts } from "./keys";
+import { lazy } from "./lazy";
 import { type Items, MenuButton, type MenuItem, openMenu } from "./menu";
 import { chooseFile, openExample, returnToRun } from "./open";
 import { questionMenu } from "./question-menu";
@@ -25,7 +26,7 @@ export function Header({ player, hasTools }: { player: Player; hasTools: boolean
         type="button"
         class="text"
         aria-haspopup="dialog"
-        onClick={(event) => openShareMenu(player, event.currentTarget)}
+        onClick={(event) => share(player, event.currentTarget)}
       >
         Share
       </button>
@@ -34,6 +35,18 @@ export function Header({ player, hasTools }: { player: Player; hasTools: boolean
       </MenuButton>
     </SiteHeader>
   );
+}
+
+const ShareExperiment = lazy(async () => (await import("./many-runs/many-runs")).ShareExperiment);
+
+/** Opens the menu that shares what is on the screen, which is either the run or an experiment. */
+function share(player: Player, anchor?: Element): void {
+  if (view.value !== "Many runs") void openShareMenu(player, anchor);
+  else
+    openMenu(
+      { title: "Share this experiment", content: <ShareExperiment player={player} />, items: [] },
+      anchor,
+    );
 }
 
 const show = (name: View) => {
@@ -69,7 +82,7 @@ export function PhoneTabs({ player }: { player: Player }) {
     title: "The lab",
     items: [
       ...views.slice(1).filter(isShown).map(viewItem),
-      { label: "Share", run: () => openShareMenu(player), staysOpen: true, separator: true },
+      { label: "Share", run: () => share(player), staysOpen: true, separator: true },
       ...labItems(player),
     ],
   });

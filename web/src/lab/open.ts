@@ -65,7 +65,7 @@ export function resume(player: Player, { visit, version }: SavedVisit): Promise<
   return switchRun(player, async () => {
     const { mark } = visit;
     const time = Math.max(1, mark?.time ?? visit.time); // with 0, the engine would choose the time
-    const { problem } = await player.open({ kind: "open", text: visit.scenario, time });
+    const { problem } = await player.open({ kind: "open", text: visit.scenario, time }, true);
     if (problem) {
       const advice = version ? " You can download it from “Recent runs” in the menu." : "";
       player.notice.value = `Your saved run can’t be opened: ${formatProblem(problem)}.${advice}`;

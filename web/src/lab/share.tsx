@@ -2,13 +2,12 @@ import { useRef, useState } from "preact/hooks";
 import { copyToClipboard, downloadBlob, downloadText } from "../shared/download";
 import { exportPng, exportSvg } from "../shared/export-image";
 import type { Player } from "../shared/player";
-import { questionUrl } from "../shared/site";
 import { formatSeconds } from "../shared/time";
 import { Item, type Items, openMenu } from "./menu";
 import { questions } from "./questions";
 import { currentVisit } from "./saved-visit";
-import { draft } from "./state";
-import { isShown } from "./url-params";
+import { draft, onStage } from "./state";
+import { isShown, urlParams } from "./url-params";
 
 /** Opens the menu with a link to this moment of the run. */
 export async function openShareMenu(player: Player, element?: Element): Promise<void> {
@@ -61,9 +60,7 @@ const embeddable = {
 
 /** `question` is the name of the one that the run plays, unless the visitor has changed that. */
 function LinkForm({ link, time, question }: { link: string; time: number; question: string | undefined }) {
-  const field = useRef<HTMLTextAreaElement>(null);
-  const [chosen, setChosen] = useState(["cluster", "console", "timeline"]);
-  const [result, setResult] = useState("");
+  const [chosen, setChosen] = useState(["cluster", "console", "timeline", urlParams.hideScenario && "hide"]);
   const has = (name: string) => chosen.includes(name);
   const choice = ([name = "", label]: string[]) => (
     <label key={name}>
@@ -76,35 +73,20 @@ function LinkForm({ link, time, question }: { link: string; time: number; questi
     </label>
   );
 
-  const url = shareUrl(link, has("start") ? 0 : time, has("hide"));
+  // A question plays from its start unless its link has a time.
+  const address = question
+    ? shareUrl(`#q=${question}`, has("start") ? null : time, has("hide"))
+    : shareUrl(link, has("start") ? 0 : time, has("hide"));
+  const url = onStage.value === "Logs" ? `${address}&stage=logs` : address;
   const source = `${url}&embed=${Object.keys(embeddable).filter(has)}`.replaceAll("&", "&amp;");
-  const isPlainQuestion = question !== undefined && !has("hide");
-  const text = has("embed")
-    ? `<iframe src="${source}" title="Castaway" width="1200" height="640" style="border: 0"></iframe>`
-    : isPlainQuestion
-      ? new URL(questionUrl(question), location.href).href
-      : url;
+  const code = `<iframe src="${source}" title="Castaway" width="1200" height="640" style="border: 0"></iframe>`;
   return (
     <div class="link-form">
-      <textarea
-        ref={field}
-        class="link"
-        aria-label="Link"
-        readOnly
-        rows={3}
-        value={text}
-        onFocus={(event) => event.currentTarget.select()}
+      <CopyField
+        text={has("embed") ? code : url}
+        label={has("embed") ? "Copy the code" : "Copy the link"}
+        hint="it contains every move"
       />
-      <Item
-        item={{
-          label: has("embed") ? "Copy the code" : "Copy the link",
-          hint: "it contains every move",
-          icon: "join",
-          run: async () => setResult(await copyToClipboard(text, field.current)),
-        }}
-        onPick={(item) => item.run?.()}
-      />
-      <p role="status">{result}</p>
       <p>
         {[
           ["start", "open at the start"],
@@ -114,6 +96,28 @@ function LinkForm({ link, time, question }: { link: string; time: number; questi
       </p>
       {has("embed") && <p>{Object.entries(embeddable).map(choice)}</p>}
     </div>
+  );
+}
+
+/** Shows a link, followed by a menu item that copies it. */
+export function CopyField({ text, label, hint }: { text: string; label: string; hint: string }) {
+  const field = useRef<HTMLTextAreaElement>(null);
+  const [result, setResult] = useState("");
+  const copy = async () => setResult(await copyToClipboard(text, field.current));
+  return (
+    <>
+      <textarea
+        ref={field}
+        class="link"
+        aria-label="Link"
+        readOnly
+        rows={3}
+        value={text}
+        onFocus={(event) => event.currentTarget.select()}
+      />
+      <Item item={{ label, hint, icon: "join", run: copy }} onPick={copy} />
+      <p role="status">{result}</p>
+    </>
   );
 }
 

@@ -93,6 +93,15 @@ function parseDuration(text: string): number | null {
 export const urlParams: UrlParams =
   typeof location === "undefined" ? parseUrlParams("", "") : parseUrlParams(location.search, location.hash);
 
+/** Reloads the page if a link that's pasted into the address bar asks for other parts or keys, which are set only once. */
+export function reloadOnNewLayout(): void {
+  const layoutOf = ({ embed, hideScenario, shortcuts }: UrlParams) =>
+    JSON.stringify([embed, hideScenario, shortcuts]);
+  addEventListener("hashchange", () => {
+    if (layoutOf(parseUrlParams(location.search, location.hash)) !== layoutOf(urlParams)) location.reload();
+  });
+}
+
 /** Whether the page has a part. Only an embedded one lacks any. */
 export function isShown(part: keyof typeof parts): boolean {
   const { embed, hideScenario } = urlParams;

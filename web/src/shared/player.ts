@@ -91,8 +91,11 @@ export class Player {
     return result;
   }
 
-  /** Opens a run. It plays, unless the visitor has asked for a moment, or it has opened at a violation. */
-  async open(command: Command): Promise<Result> {
+  /**
+   * Opens a run. It plays, unless the visitor has asked for a moment, or it has opened at a violation. A run that the
+   * visitor continues (`isResumed`) pauses only if something is in progress.
+   */
+  async open(command: Command, isResumed = command.isOwn): Promise<Result> {
     this.cancel();
     this.notice.value = "";
     const result = await this.send(command);
@@ -100,7 +103,8 @@ export class Player {
     if (result.problem || !frame) return result;
 
     const isMoment = command.kind !== "example" && (command.time || frame.verdict.cause);
-    this.pausedBy.value = isMoment && frame.beat.kind !== "idle" ? "lab" : "";
+    const playsOn = frame.beat.kind === "idle" && (isResumed || !command.time);
+    this.pausedBy.value = isMoment && !playsOn ? "lab" : "";
     this.live.value = null;
     this.isAtPresent.value = false;
     return result;

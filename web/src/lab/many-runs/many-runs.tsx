@@ -4,11 +4,12 @@ import { keepOffline } from "../../shared/offline";
 import { formatProblem, type Player } from "../../shared/player";
 import { formatCount } from "../../shared/plot/format";
 import type { PlotData } from "../../shared/plot/layout";
+import { isShown } from "../url-params";
 import { Experiment } from "./experiment";
 import { Progress } from "./progress";
 import { describeScenario, readyQuestions, seedCounts } from "./questions";
 import { RunPicker } from "./run-picker";
-import { ShareExperiment, saveCsv } from "./sharing";
+import { saveCsv } from "./sharing";
 import {
   ask,
   begin,
@@ -22,9 +23,12 @@ import {
 import { SummaryTable } from "./table";
 import { VariantEditor } from "./variant-editor";
 
+// The Share menu loads its content from here, so that the view stays one download.
+export { ShareExperiment } from "./sharing";
+
 keepOffline(import.meta.url);
 
-/** The tab that runs a scenario with many seeds. It takes the place of the whole stage. */
+/** The view that runs a scenario with many seeds. It takes the place of the whole stage. */
 export function ManyRuns({ player }: { player: Player }) {
   useLayoutEffect(() => {
     void enter(player);
@@ -72,7 +76,7 @@ function ExperimentView({ experiment, player }: { experiment: Experiment; player
       <div class="runs-controls">
         <Choices experiment={experiment} />
         <div class="runs-links">
-          {toggle("editor", "Edit variants")}
+          {isShown("Scenario") && toggle("editor", "Edit variants")}
           {toggle("table", "Table")}
           <button
             type="button"
@@ -82,7 +86,6 @@ function ExperimentView({ experiment, player }: { experiment: Experiment; player
           >
             Save CSV
           </button>
-          <ShareExperiment experiment={experiment} data={data} />
         </div>
       </div>
     </>

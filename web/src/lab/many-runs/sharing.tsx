@@ -1,15 +1,17 @@
 import { render } from "preact";
-import { useRef, useState } from "preact/hooks";
+import { useEffect, useState } from "preact/hooks";
 import type { Response } from "../../engine/many-runs";
-import { Dialog } from "../../shared/dialog";
-import { copyToClipboard, downloadBlob, downloadText } from "../../shared/download";
+import { downloadBlob, downloadText } from "../../shared/download";
 import { exportPng } from "../../shared/export-image";
 import type { Player } from "../../shared/player";
 import { DotPlot } from "../../shared/plot/dot-plot";
 import { layOut, type PlotData } from "../../shared/plot/layout";
-import { shareUrl } from "../share";
+import { closeMenu, Item } from "../menu";
+import { CopyField, shareUrl } from "../share";
+import { urlParams } from "../url-params";
 import type { Experiment } from "./experiment";
 import { describeScenario } from "./questions";
+import { experiment as current, measure } from "./state";
 
 /** Downloads the finished runs, as `castaway run --csv` prints them. */
 export async function saveCsv(experiment: Experiment, player: Player): Promise<void> {
@@ -43,44 +45,30 @@ async function saveImage(heading: string, data: PlotData): Promise<void> {
   }
 }
 
-/** Offers the experiment as a link, and its plot as an image. */
-export function ShareExperiment({ experiment, data }: { experiment: Experiment; data: PlotData }) {
-  const field = useRef<HTMLTextAreaElement>(null);
-  const [link, setLink] = useState<Response | null>(null);
-  const [status, setStatus] = useState("");
-  const url = `${shareUrl(link?.text ?? "", 0, false)}&measure=${data.measure.name}&seeds=${data.seeds}`;
+/** The content of the Share menu in this view: the experiment as a link, and its plot as an image. */
+export function ShareExperiment({ player }: { player: Player }) {
+  const experiment = current.value;
+  const [link, setLink] = useState<Response>();
+  useEffect(() => void experiment?.call({ kind: "share" }).then(setLink), [experiment]);
+  if (!experiment || !link) return <p class="soft">Making the link …</p>;
 
-  const open = async () => {
-    const response = await experiment.call({ kind: "share" });
-    setLink(response);
-    setStatus(response.problem?.text ?? "");
+  const { seeds } = experiment;
+  const url = `${shareUrl(link.text ?? "", 0, urlParams.hideScenario)}&measure=${measure.value.name}&seeds=${seeds}`;
+  const data = { rows: experiment.rows(measure.value.name), measure: measure.value, seeds };
+  const save = () => {
+    closeMenu();
+    saveImage(describeScenario(experiment.outline.value).heading, data).catch(() => {
+      player.notice.value = "The image can't be saved.";
+    });
   };
-  const copy = async () => setStatus(await copyToClipboard(url, field.current));
-  const save = () =>
-    saveImage(describeScenario(experiment.outline.value).heading, data).catch(() =>
-      setStatus("The image can't be saved."),
-    );
-
   return (
     <>
-      <button type="button" class="link-button" disabled={data.rows.length === 0} onClick={open}>
-        Share
-      </button>
-      <Dialog open={link !== null} title="Share this experiment" onClose={() => setLink(null)}>
-        <p>The link contains the scenario. Everyone who opens it gets exactly the same runs.</p>
-        {!link?.problem && (
-          <textarea ref={field} class="link" aria-label="Link" readOnly rows={4} value={url} />
-        )}
-        <p>
-          <button type="button" class="primary" disabled={!!link?.problem} onClick={copy}>
-            Copy
-          </button>{" "}
-          <button type="button" onClick={save}>
-            Save the plot as PNG
-          </button>{" "}
-          <span role="status">{status}</span>
-        </p>
-      </Dialog>
+      {link.problem ? (
+        <p class="problem">{link.problem.text}</p>
+      ) : (
+        <CopyField text={url} label="Copy the link" hint="it repeats exactly these runs" />
+      )}
+      {data.rows.length > 0 && <Item item={{ label: "Save the plot as PNG", run: save }} onPick={save} />}
     </>
   );
 }
