@@ -11,6 +11,7 @@ import { CommandLine } from "./command-line";
 import { Controls, Offers, UndoButton } from "./controls";
 import { DropZone } from "./drop-zone";
 import { ScenarioEditor } from "./editor";
+import { keepFocus } from "./focus";
 import { Header, PhoneTabs, ViewTabs } from "./header";
 import { lazy } from "./lazy";
 import { Loading } from "./loading";
@@ -32,6 +33,7 @@ const ManyRuns = lazy(async () => (await import("./many-runs/many-runs")).ManyRu
 
 export function App({ player }: { player: Player }) {
   const hasRun = useComputed(() => player.frame.value !== null).value;
+  useEffect(keepFocus, []);
   useEffect(reloadOnNewLayout, []);
   const startAgain = () => {
     setVisitAside();
