@@ -19,4 +19,20 @@
 //
 // Every choice comes from a [Source]. Changing the order or range of its calls, or the order of a table that it
 // indexes, changes the runs of all existing seeds.
+//
+// # What is never generated
+//
+// You can write the following in a scenario, but a campaign doesn't test them:
+//
+//   - More than 32 clients with a workload, which would make a run and its check too expensive. Bursts of up to 512
+//     single requests test concurrency instead.
+//   - A client that never pauses between requests. If they were refused at once, it would spend the whole run retrying.
+//   - More than about a megabyte of data, so a larger quota is never reached. Slow links and small chunks imitate long
+//     transfers instead.
+//   - Targeted faults that scale with long timeouts. The adversary's delays are fixed, so it forces elections if the
+//     timeouts are long. Only random faults are stretched to match, in a few runs. The lower bound of the election
+//     timeout is at most 3 s.
+//   - A nested "when", or one that triggers anything but a crash, kill, pause, isolation, timeout, transfer, slow disk,
+//     or failed sync.
+//   - A client whose fixed endpoint is an added member. Only clients with the endpoint "any" or "leader" reach those.
 package generate

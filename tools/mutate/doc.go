@@ -27,4 +27,14 @@
 // The sample consists of the mutants with the lowest hashes of the seed and the mutant's text. An edit elsewhere in the
 // code therefore does not change it. Formatting, panics and the assertions in files named invariant.go are not
 // mutated, and the mutants in equivalent.txt are skipped.
+//
+// # Results
+//
+// This command tests 100 mutants of raft, replica, and kv, with 15 s of CPU time each:
+//
+//	make soak PART=mutants ARGS="-seed 27010201 -limit 15s"
+//
+// The fuzzer kills 79 with all its checks and 55 in the second campaign, including 26 and 16 of the 33 mutants in raft.
+// Together, the fuzzer and the tests kill 89, which is optimistic because tests were written for six mutants of this
+// sample. The seed picks mutants from the current code, so a later version will get a partly different sample.
 package main

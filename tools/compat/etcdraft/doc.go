@@ -42,4 +42,18 @@
 //
 // Options.Castaway selects members that run our core; mixed.go bridges the protocols. A mixed cluster has a fixed
 // membership, because our configurations take effect when they are appended, and etcd's when they are applied.
+//
+// # Tests
+//
+// TestCampaigns fuzzes each profile with each core, and with both in one cluster. Given the exclusions and safeguards
+// above, neither implementation violates a property.
+//
+//	go -C tools/compat test ./etcdraft -run TestCampaigns
+//
+// No property says how fast a Raft must be, so a second test uses etcd's as a control. It runs both implementations on
+// clusters under load, with slow links, slow disks, and outages. A tenth as many scenarios last a minute or two, with
+// values of up to 250 kB on thin links. The test prints each scenario in which ours is more than twice as bad for five
+// seeds in a row, measured by a follower's lag, completed requests, or elections.
+//
+//	go -C tools/compat test ./etcdraft -run NotFarWorse -runs 1000 -seed 7
 package etcdraft
