@@ -47,7 +47,7 @@ func TestDocumentedCounts(t *testing.T) {
 	}
 
 	count := regexp.MustCompile(`(\d+) \[?(known |real )?bugs`)
-	for _, file := range []string{"README.md", "CHANGELOG.md", "docs/learn/bugs.md", "docs/reference/performance.md"} {
+	for _, file := range []string{"README.md", "CHANGELOG.md", "docs/learn/examples.md", "docs/reference/performance.md"} {
 		source, err := os.ReadFile("../../" + file)
 		if err != nil {
 			t.Fatal(err)
@@ -66,7 +66,7 @@ func TestDocumentedCounts(t *testing.T) {
 
 		want := fmt.Sprintf("For %d of them, a source reports the same bug elsewhere. For the other %d,",
 			same, total-same)
-		if file == "docs/learn/bugs.md" && !strings.Contains(text, want) {
+		if file == "docs/learn/examples.md" && !strings.Contains(text, want) {
 			t.Errorf("%s does not say %q", file, want)
 		}
 	}

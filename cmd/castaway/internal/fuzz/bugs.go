@@ -31,7 +31,7 @@ their symptoms. With NAME, describe that bug, and where it has occurred.
 Each bug has a scenario of the same name, for castaway run and other commands.
 To inject a bug into a scenario of your own, add the line "bug NAME".
 
-Guide: docs/learn/bugs.md`,
+Guide: docs/learn/examples.md`,
 		Example: `  castaway bugs
   castaway bugs commit-old-term`,
 		Args: cobra.MaximumNArgs(1),
