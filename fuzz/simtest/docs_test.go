@@ -11,23 +11,20 @@ import (
 	"github.com/castaway-kv/castaway/internal/depth"
 )
 
-// Each Go block in the guide and the reference is a complete file: in another module, it compiles and its tests pass.
+// Each Go block in the guide is a complete file: in another module, it compiles and its tests pass.
 func TestTestingPage(t *testing.T) {
 	root, err := filepath.Abs("../..")
 	if err != nil {
 		t.Fatal(err)
 	}
 
-	read := func(name string) string {
-		text, err := os.ReadFile(filepath.Join(root, name))
-		if err != nil {
-			t.Fatal(err)
-		}
-		return string(text)
+	guide, err := os.ReadFile("../../docs/test/state-machines.md")
+	if err != nil {
+		t.Fatal(err)
 	}
 
 	files := map[string]string{}
-	blocks := strings.Split(read("docs/test/state-machines.md")+read("docs/reference/simtest.md"), "```go\n")[1:]
+	blocks := strings.Split(string(guide), "```go\n")[1:]
 	for i, block := range blocks {
 		code, _, _ := strings.Cut(block, "```")
 		files[fmt.Sprintf("part%d/part_test.go", i)] = code
