@@ -371,7 +371,7 @@ func BenchmarkExercise(b *testing.B) {
 }
 
 func TestExampleInTheDocs(t *testing.T) {
-	page, err := os.ReadFile("../../docs/reference/exercise-format.md")
+	page, err := os.ReadFile("../../docs/reference/lesson-format.md")
 	if err != nil {
 		t.Fatal(err)
 	}

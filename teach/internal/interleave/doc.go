@@ -16,7 +16,7 @@
 //	    say Both clients added 1, but n is {value(n)}.
 //
 // The sections below describe the language. Package exercises adds the words for the page, and
-// docs/reference/exercise-format.md explains how to set an exercise.
+// docs/reference/lesson-format.md explains how to set an exercise.
 //
 // A [State] is the store together with each client's place in its program. A [Move] is one thing that can happen next:
 // a client's next request is served or times out, a delayed request arrives, a lease expires, or a client crashes. A

@@ -43,7 +43,7 @@ export function OwnTask({ encoded, link }: { encoded: string; link: URLSearchPar
       <input type="file" aria-label="Task file" onChange={(event) => void choose(event.currentTarget)} />
       <p role="alert">{reply.problem}</p>
       <p>
-        The format is in <code>docs/reference/exercise-format.md</code>. For a file to start from, run{" "}
+        The format is in <code>docs/reference/lesson-format.md</code>. For a file to start from, run{" "}
         <code>castaway exercises counter</code>.
       </p>
     </MessagePage>
