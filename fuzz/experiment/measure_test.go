@@ -9,7 +9,7 @@ import (
 
 // The compiler ensures that a row has all of its fields. This test checks what is in them.
 func TestDefinitions(t *testing.T) {
-	reference, err := os.ReadFile("../../docs/reference/experiments.md")
+	reference, err := os.ReadFile("../../docs/test/experiments.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -33,7 +33,7 @@ func TestDefinitions(t *testing.T) {
 			t.Errorf("%s needs exactly one function in its source", m)
 		}
 		if !strings.Contains(string(reference), "| `"+d.Name+"` |") {
-			t.Errorf("the table in docs/reference/experiments.md does not explain %s", m)
+			t.Errorf("the table in docs/test/experiments.md does not explain %s", m)
 		}
 	}
 }
