@@ -12,8 +12,7 @@ import (
 	"github.com/castaway-kv/castaway/etcdtest"
 )
 
-// A cronJob runs a task if it gets a lock, which is a single key. It is modeled on the late Unlock in Portworx's kvdb,
-// which docs/reference/etcdtest.md links to. The task is idempotent, so it needs no fencing.
+// A cronJob runs a task if it gets a lock, which is a single key. The task is idempotent, so it needs no fencing.
 //
 // Style: a hand-written try-lock on a ticker, with a 30-second session and a deferred release.
 // Bug: it deletes the key by name, so a holder that continues after a pause releases its successor's lock.
