@@ -56,6 +56,7 @@ func TestGuideOutput(t *testing.T) {
 // testDirs says where in testdata each test of the guides is.
 var testDirs = map[string]string{
 	"TestBook": "seats", "TestRegistry": "service", "TestStatus": "status", "TestClaim": "claim", "TestRetry": "front",
+	"TestAcquire": "lock",
 }
 
 var guideStep = regexp.MustCompile("(?s)```(diff\n|console\n\\$ go test )(.*?)```")

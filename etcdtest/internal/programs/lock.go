@@ -44,3 +44,29 @@ func withLock(ctx context.Context, client *clientv3.Client, write func(token int
 	}
 	return mutex.Unlock(ctx)
 }
+
+// AcquireAndLeak takes a lock, which the caller releases by closing the session. It is wrong: Lock can fail after
+// creating its key, and the abandoned session then keeps that key alive and blocks everyone else.
+func AcquireAndLeak(ctx context.Context, client *clientv3.Client, name string) (*concurrency.Session, error) {
+	session, err := concurrency.NewSession(client, concurrency.WithTTL(5))
+	if err != nil {
+		return nil, err
+	}
+	if err := concurrency.NewMutex(session, name).Lock(ctx); err != nil {
+		return nil, err
+	}
+	return session, nil
+}
+
+// Acquire takes a lock, which the caller releases by closing the session.
+func Acquire(ctx context.Context, client *clientv3.Client, name string) (*concurrency.Session, error) {
+	session, err := concurrency.NewSession(client, concurrency.WithTTL(5))
+	if err != nil {
+		return nil, err
+	}
+	if err := concurrency.NewMutex(session, name).Lock(ctx); err != nil {
+		session.Close() // even if the revocation fails, the renewals stop and the key expires
+		return nil, err
+	}
+	return session, nil
+}

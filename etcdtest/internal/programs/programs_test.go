@@ -121,6 +121,24 @@ func TestLock(t *testing.T) {
 	})
 }
 
+func TestFailedAcquisition(t *testing.T) {
+	acquire := choose(programs.AcquireAndLeak, programs.Acquire)
+	check(t, func(t *testing.T, cluster *etcdtest.Cluster) {
+		if session, err := acquire(t.Context(), cluster.Client(), "job"); err == nil {
+			time.Sleep(30 * time.Second) // work while holding the lock
+			session.Close()
+		}
+		cluster.WaitForFaults()
+
+		// The first client is still running, so any lease that it has leaked is still being renewed.
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		if _, err := acquire(ctx, cluster.ReliableClient(), "job"); err != nil {
+			t.Errorf("nobody holds the lock, but a newcomer can't take it: %v", err)
+		}
+	})
+}
+
 func TestCache(t *testing.T) {
 	follow := choose((*programs.Cache).FollowOnce, (*programs.Cache).Follow)
 	check(t, func(t *testing.T, cluster *etcdtest.Cluster) {
