@@ -50,7 +50,7 @@ type Cluster struct {
 	inProcess bool
 	// numClients counts the clients, and joined those whose names the simulation knows.
 	numClients, joined atomic.Int64
-	// watchLookups is how many more watches get their line.
+	// watchLookups is the most watches that can still get their line.
 	watchLookups atomic.Int64
 	// lockViolation describes the first use of a lock with a stale fencing token.
 	lockViolation atomic.Pointer[string]

@@ -1,6 +1,7 @@
 package etcdtest_test
 
 import (
+	"fmt"
 	"os"
 	"os/exec"
 	"regexp"
@@ -20,6 +21,15 @@ func failAfterRequests(t *testing.T, client *clientv3.Client) {
 		set(t, client, string(letter), "v")
 		get(t, client, string(letter))
 	}
+	t.Error("an ordinary assertion")
+}
+
+// failAfterWatch opens a watch among the given number of idle goroutines, and then fails the test.
+func failAfterWatch(t *testing.T, client *clientv3.Client, goroutines int) {
+	for range goroutines {
+		go func() { <-t.Context().Done() }()
+	}
+	client.Watch(t.Context(), "k")
 	t.Error("an ordinary assertion")
 }
 
@@ -44,6 +54,20 @@ var failuresWithNew = map[string]struct {
 			})
 		},
 		want: `the last steps.*\n *1\. c1: get k → no such key .*\nFAIL`,
+	},
+	"watch": {
+		test: func(t *testing.T) { failAfterWatch(t, fixture(t), 1000) },
+		want: `watch k → created, .*\(new_test.go:\d+`,
+	},
+	"watch-among-too-many-goroutines": {
+		test: func(t *testing.T) { failAfterWatch(t, fixture(t), 5000) },
+		want: `watch k → created, for the events after revision 1 \(at `,
+	},
+	"watch-among-many-goroutines-in-run": {
+		test: func(t *testing.T) {
+			etcdtest.Run(t, func(t *testing.T, cluster *etcdtest.Cluster) { failAfterWatch(t, cluster.Client(), 5000) })
+		},
+		want: `watch k → created, .*\(new_test.go:\d+`, hasReport: true,
 	},
 	"unused": {
 		test: func(t *testing.T) {
@@ -134,3 +158,32 @@ func TestNewAroundRun(t *testing.T) {
 	etcdtest.Run(t, putWithoutFaults, etcdtest.Seeds(1))
 	set(t, fixture(t), "after", "v")
 }
+
+// BenchmarkOpenClusters keeps many clusters open at once, each with 20 watches.
+func BenchmarkOpenClusters(b *testing.B) {
+	for _, n := range []int{10, 100} {
+		b.Run(fmt.Sprint(n), func(b *testing.B) {
+			for b.Loop() {
+				test := &shortTest{TB: b}
+				for range n {
+					client := etcdtest.New(test).Client()
+					for i := range 20 {
+						client.Watch(b.Context(), fmt.Sprint("key/", i))
+					}
+				}
+
+				for _, cleanup := range test.cleanups {
+					cleanup()
+				}
+			}
+		})
+	}
+}
+
+// shortTest collects cleanup functions, so that a benchmark can run them after each iteration.
+type shortTest struct {
+	testing.TB
+	cleanups []func()
+}
+
+func (t *shortTest) Cleanup(f func()) { t.cleanups = append(t.cleanups, f) }

@@ -3,6 +3,7 @@ package etcdtest
 import (
 	"errors"
 	"maps"
+	"runtime"
 	"slices"
 	"sync"
 
@@ -202,13 +203,27 @@ func (s *recordedStream) recordEnd(err error) {
 // for many more in the rerun of a failure.
 const maxWatchLookups, maxWatchLookupsInRerun = 50, 2000
 
+// Outside Run, a lookup counts once more for every goroutinesPerLookup goroutines.
+const goroutinesPerLookup = 100
+
+// spendWatchLookup reports whether c can afford to find the line of another watch. Clusters from New share their
+// process, so they pay by the goroutine, or else a test would take quadratic time in their number. Run pays a fixed
+// price, because it needs the lines to aim faults.
+func (c *Cluster) spendWatchLookup() bool {
+	cost := 1
+	if !c.isInRun.Load() {
+		cost += runtime.NumGoroutine() / goroutinesPerLookup
+	}
+	return c.watchLookups.Add(-int64(cost)) >= 0
+}
+
 // watchSource returns the lines that may have requested a watcher which clientv3 creates or resumes now.
 func (x *client) watchSource(span kv.Span) (source string, isResumed bool) {
 	x.mu.Lock()
 	resumed := x.brokenWatches[span]
 	delete(x.brokenWatches, span)
 	x.mu.Unlock()
-	if x.cluster.watchLookups.Add(-1) < 0 {
+	if !x.cluster.spendWatchLookup() {
 		return "", false
 	}
 
