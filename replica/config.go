@@ -32,7 +32,7 @@ type Config struct {
 	DeferReads bool
 	// Standalone declares that the member will never have peers, nor be cloned. A keep-alive then needs no read index,
 	// so it does not wait for committed entries that take long to apply. And the log takes little memory:
-	// entries are discarded soon after they are applied.
+	// entries are discarded soon after they are applied. Snapshots come with a SnapshotJob.Checkpoint.
 	Standalone bool
 	// NewLeaseID proposes a positive ID for a new lease. If it is nil, an ID consists of the member's ID, the number of
 	// its starts and a counter. Those are deterministic, but repeat in another cluster, or in a copy of the disk.

@@ -194,6 +194,9 @@ type SnapshotJob struct {
 	Last raft.Position
 	// State is a clone of the state machine, so that the member can apply entries while the snapshot is written.
 	State *machine.Machine
+	// Checkpoint is set only with Config.Standalone. The caller must then insert it into the WAL itself, as
+	// wal.Writer.Split describes, and may delete the earlier records and snapshots before it passes SnapshotSaved.
+	Checkpoint *wal.Checkpoint
 }
 
 // Reply is the outcome of a Request: a Response or an error. An error is definite: the request has

@@ -128,21 +128,44 @@ func TestStandalone(t *testing.T) {
 	}
 }
 
-// A standalone member keeps no large applied entry, except those that the checkpoint after a snapshot must repeat.
+// A standalone member keeps no large applied entry, not even during a snapshot, and writes nothing when that ends.
 func TestStandaloneDiscardsEntries(t *testing.T) {
 	large := strings.Repeat("v", 20_000)
 	s := newSingle(t, func(c *replica.Config) { c.Standalone = true })
 	s.do(replica.Request{Ticket: 1, Request: put("x", large)})
-	if first := s.Node().First(); first != s.Applied()+1 {
-		t.Errorf("the log begins at %d, and %d is applied", first, s.Applied())
+	job := s.Step(0, replica.TakeSnapshot{}).Save
+	s.Step(0, replica.Synced{})
+	s.do(replica.Request{Ticket: 2, Request: put("x", large)})
+	if first := s.Node().First(); first != s.Applied()+1 || s.Applied() != job.Last.Index+1 {
+		t.Errorf("the log begins at %d, and %d is applied after a snapshot at %v", first, s.Applied(), job.Last)
 	}
 
+	if written := s.Step(0, replica.SnapshotSaved{Index: job.Last.Index, Size: 1}).Write; len(written) > 0 {
+		t.Errorf("the end of the snapshot writes %d records", len(written))
+	}
+}
+
+// Raft doesn't count the record that splits the log. Even so, a put is acknowledged by the sync that covers it.
+func TestSplitKeepsSyncsApart(t *testing.T) {
+	s := newSingle(t, func(c *replica.Config) { c.Standalone = true })
+	sync := func(want uint64) {
+		t.Helper()
+		if replies := s.Step(0, replica.Synced{}).Replies; len(replies) != 1 || replies[0].Ticket != want {
+			t.Fatalf("the replies are %+v, want one for ticket %d", replies, want)
+		}
+	}
+
+	s.Step(0, replica.Request{Ticket: 1, Request: put("x", "")})
 	job := s.Step(0, replica.TakeSnapshot{}).Save
-	s.do(replica.Request{Ticket: 2, Request: put("x", large)})
-	written := s.Step(0, replica.SnapshotSaved{Index: job.Last.Index, Size: 1}).Write
-	log, err := wal.Recover([][]byte{written[0].Data}, wal.StandardRules())
-	if err != nil || len(log.Base.Entries) != 1 || s.Node().First() != s.Applied()+1 {
-		t.Errorf("the checkpoint is %+v, %v, and the log begins at %d", log, err, s.Node().First())
+	s.Step(0, replica.Request{Ticket: 2, Request: put("x", "")})
+	sync(1)
+	s.Step(0, replica.Request{Ticket: 3, Request: put("x", "")})
+	sync(2)
+	sync(3)
+
+	log, err := wal.Recover([][]byte{job.Checkpoint.Encode(1, 1).Data}, wal.StandardRules())
+	if err != nil || len(log.Base.Entries) != 1 {
+		t.Errorf("the checkpoint is %+v, %v; want it to hold the put that wasn't applied yet", log, err)
 	}
 }
 

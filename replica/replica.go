@@ -53,6 +53,8 @@ type Replica struct {
 	sequence uint64
 	// saving is set while a snapshot is being written to disk.
 	saving bool
+	// standaloneSnapshot is the index of a standalone member's last snapshot, which Raft isn't told about.
+	standaloneSnapshot raft.Index
 	// snapshotRequested is set if a snapshot is needed now, without waiting for Config.SnapshotEvery entries.
 	snapshotRequested bool
 	// receivedState is the state from a snapshot that is about to be installed.
@@ -84,8 +86,7 @@ func (r *Replica) Step(now time.Duration, in Input) *Effects {
 	case DiskSpace:
 		r.disk.full = in.Full
 	case SnapshotSaved:
-		r.saving = false
-		r.stepRaft(now, raft.SnapshotTaken(in))
+		r.handleSnapshotSaved(now, in)
 	case SnapshotAborted:
 		r.saving = false
 	case SnapshotUnreadable:
@@ -169,10 +170,9 @@ func (r *Replica) finishStep(now time.Duration) {
 // at a time would add two allocations to every write.
 const minDiscardBytes = 16 << 10
 
-// maybeDiscard frees the applied entries of a standalone member, which has no peers that could need them. It waits
-// while a snapshot is being saved, because the checkpoint after a snapshot repeats the entries since it began.
+// maybeDiscard frees the applied entries of a standalone member, which has no peers that could need them.
 func (r *Replica) maybeDiscard() {
-	if r.config.Standalone && !r.saving && r.discardableBytes >= minDiscardBytes {
+	if r.config.Standalone && r.discardableBytes >= minDiscardBytes {
 		r.raftNode.Discard(r.applied.Index)
 		r.discardableBytes = 0
 	}

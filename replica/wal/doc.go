@@ -6,6 +6,14 @@
 //
 //	segment   [ Base 1 | Start 2 | Append 3 | … ]   [ Base 9 | Append 10 | … ]
 //
+// A Base repeats the entries after its snapshot, including those that arrived while the snapshot was written. A member
+// without peers avoids that copy with [Writer.Split]. It starts a segment when the snapshot begins, and inserts the
+// Base when the snapshot ends. That Base has the number and crc of the last record before the split, so recovery sees
+// an ordinary log:
+//
+//	during    [ Base 1 | … | Append 8 ]                [ TermVote 9 | Append 10 | … ]
+//	after     [ Base 1 | … | Append 8 ]   [ Base 8 ]   [ TermVote 9 | Append 10 | … ]
+//
 // After a crash, a disk contains all synced sectors and any subset of the others.
 // Therefore every record can be checked on its own and against the previous one:
 //

@@ -14,6 +14,8 @@ type Encoded struct {
 	// Base is set for a checkpoint record, which starts a new segment. Once it is durable, older segments are
 	// obsolete.
 	Base bool
+	// Split is set for the record from Writer.Split, which also starts a new segment.
+	Split bool
 	// CRC is the record's checksum. It covers PreviousCRC, which is that of the record before.
 	CRC, PreviousCRC uint32
 }

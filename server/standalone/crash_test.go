@@ -82,14 +82,16 @@ func runPowerLosses(t *testing.T, times int, noSync bool) (linearize.Verdict, er
 	d := newDisk(t)
 	markerDelay := 5 * time.Millisecond
 	minEvents := int64(0)
+	snapshotBytes := int64(10_000)
 	if noSync {
 		markerDelay = time.Hour // updating the marker would sync the log
+		snapshotBytes = 0       // so would a snapshot
 		minEvents = 1000        // too many writes to survive by chance
 	}
 
 	var clients clientGroup
 	for range times {
-		n, err := Open(Config{Dir: d.dir, NoSync: noSync, syncMarkerDelay: markerDelay, open: d.open})
+		n, err := Open(Config{Dir: d.dir, NoSync: noSync, syncMarkerDelay: markerDelay, snapshotBytes: snapshotBytes, open: d.open})
 		if err != nil {
 			return linearize.Verdict{}, err
 		}

@@ -3,6 +3,7 @@ package standalone
 import (
 	"encoding/binary"
 	"errors"
+	"fmt"
 	"maps"
 	"math/rand/v2"
 	"os"
@@ -22,6 +23,9 @@ var (
 	errDisk  = errors.New("input/output error")
 )
 
+// logFiles matches the files of the log, except for a checkpoint that is still being written.
+const logFiles = "log/*/*[0-9]"
+
 // faultyDisk injects I/O errors and power losses. It outlives the nodes that use it.
 type faultyDisk struct {
 	dir    string
@@ -31,6 +35,8 @@ type faultyDisk struct {
 	off            atomic.Bool
 	stepsToFailure atomic.Int64
 	rare           bool
+	// checkpoints tells for each inserted checkpoint whether its name is durable. Its contents always are.
+	checkpoints map[string]bool
 
 	// mu guards the fields below. It also keeps a node from removing files, which it does in the background, between
 	// the moment when the disk lists them and the moment when it reads or damages them.
@@ -51,7 +57,7 @@ func newDisk(t *testing.T) *faultyDisk {
 	t.Logf("seed %d; what happens also depends on the machine", seed)
 	return &faultyDisk{
 		dir: t.TempDir(), random: rand.New(rand.NewPCG(seed, 0)), failureRNG: rand.New(rand.NewPCG(seed, 1)),
-		failed: map[string]int{}, durable: map[string]int64{},
+		failed: map[string]int{}, durable: map[string]int64{}, checkpoints: map[string]bool{},
 	}
 }
 
@@ -97,7 +103,7 @@ func (d *faultyDisk) markRewritten() error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 
-	sizes, err := d.sizes("log/*/*")
+	sizes, err := d.sizes(logFiles)
 	delete(d.stale, slices.Max(slices.Collect(maps.Keys(sizes))))
 	return err
 }
@@ -110,7 +116,7 @@ func (d *faultyDisk) fail(name string, do func() error) error {
 	d.failed[name]++
 	switch {
 	case name == "sync" || name == "close":
-		sizes, err := d.sizes("log/*/*")
+		sizes, err := d.sizes(logFiles)
 		for path := range sizes {
 			sizes[path] = d.durable[path]
 		}
@@ -119,7 +125,7 @@ func (d *faultyDisk) fail(name string, do func() error) error {
 	case d.failureRNG.IntN(3) == 0:
 		return errDisk
 	case name == "write":
-		return d.partialWrite("log/*/*", do)
+		return d.partialWrite(logFiles, do)
 	case name == "save":
 		return d.partialWrite("snapshot/*.part", do)
 	}
@@ -190,7 +196,7 @@ func (d *faultyDisk) markSynced() error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 
-	durable, err := d.sizes("log/*/*")
+	durable, err := d.sizes(logFiles)
 	if err != nil {
 		return err
 	}
@@ -209,12 +215,21 @@ func (d *faultyDisk) losePower() error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 
-	sizes, err := d.sizes("log/*/*")
+	sizes, err := d.sizes(logFiles)
 	if err != nil {
 		return err
 	}
 
 	for path, size := range sizes {
+		if isDurable, isCheckpoint := d.checkpoints[path]; isCheckpoint {
+			if !isDurable && d.random.IntN(2) == 0 {
+				if err := os.Remove(path); err != nil {
+					return err
+				}
+			}
+			continue
+		}
+
 		durable := min(d.durable[path], size) // 0 for a new file, which may be there or not
 		if durable == 0 && d.random.IntN(2) == 0 {
 			if err := os.RemoveAll(filepath.Dir(path)); err != nil {
@@ -246,7 +261,7 @@ func (d *faultyDisk) losePower() error {
 
 // recoverLog reads the log of a directory, also while a node uses it.
 func recoverLog(dir string) (*wal.Recovery, error) {
-	paths, err := filepath.Glob(filepath.Join(dir, "log/*/*"))
+	paths, err := filepath.Glob(filepath.Join(dir, logFiles))
 	if err != nil {
 		return nil, err
 	}
@@ -287,6 +302,9 @@ func (a *faultyStorage) Load(accept func(files.Log) error) error {
 	if err := a.Dir.Load(accept); err != nil {
 		return err
 	}
+	for path := range a.disk.checkpoints {
+		a.disk.checkpoints[path] = true
+	}
 	return a.disk.markSynced()
 }
 
@@ -297,12 +315,13 @@ func (a *faultyStorage) Sync() error {
 	return a.disk.markSynced()
 }
 
-// Append reads the log before a Base makes Recover skip it.
-func (a *faultyStorage) Append(records []wal.Encoded) error {
-	if slices.ContainsFunc(records, func(r wal.Encoded) bool { return r.Base }) {
-		if err := a.disk.collect(); err != nil {
-			return err
-		}
+// InsertCheckpoint reads the log before the checkpoint makes Recover skip it.
+func (a *faultyStorage) InsertCheckpoint(r wal.Encoded) error {
+	if err := a.disk.collect(); err != nil {
+		return err
 	}
-	return a.Dir.Append(records)
+
+	err := a.Dir.InsertCheckpoint(r)
+	a.disk.checkpoints[filepath.Join(a.disk.dir, fmt.Sprintf("log/%020d/%020d", r.Number, r.Number+1))] = err == nil
+	return err
 }

@@ -10,11 +10,15 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/castaway-kv/castaway/internal/depth"
 	"github.com/castaway-kv/castaway/kv"
 )
 
 // childDir, in the environment, makes TestChild write to that directory until it is killed or can't.
 const childDir = "CASTAWAY_TEST_DIR"
+
+// childSnapshots, in the environment, makes it take one snapshot after another meanwhile.
+const childSnapshots = "CASTAWAY_TEST_SNAPSHOTS"
 
 // TestChild is the process of TestKill and TestFullDisk. It prints each key that was acknowledged, and why it stops.
 func TestChild(t *testing.T) {
@@ -26,6 +30,13 @@ func TestChild(t *testing.T) {
 	n, err := Open(Config{Dir: dir})
 	if err != nil {
 		t.Fatal(err)
+	}
+
+	if os.Getenv(childSnapshots) != "" {
+		go func() {
+			for n.Defragment(t.Context()) == nil {
+			}
+		}()
 	}
 
 	var writing sync.WaitGroup
@@ -48,9 +59,9 @@ func TestChild(t *testing.T) {
 func TestKill(t *testing.T) {
 	dir := t.TempDir()
 	var acknowledged []string
-	for range 5 {
+	for range depth.Count(5, 30) {
 		child := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^TestChild$")
-		child.Env = append(os.Environ(), childDir+"="+dir)
+		child.Env = append(os.Environ(), childDir+"="+dir, childSnapshots+"=1")
 		out, err := child.StdoutPipe()
 		if err != nil {
 			t.Fatal(err)

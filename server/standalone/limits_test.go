@@ -150,7 +150,7 @@ func TestCostlyWrites(t *testing.T) {
 		<-disk.syncGate
 		clients.Wait()
 		awaitIdle(t, n)
-		if n.snapshot.size == 0 {
+		if n.snapshot.newest.Size == 0 {
 			t.Error("no snapshot after 20 million keys were scanned")
 		}
 	})
@@ -203,6 +203,7 @@ func TestCloseDuringSnapshot(t *testing.T) {
 	}
 
 	n.locked(func() { n.step(replica.TakeSnapshot{}) })
+	put(t, n, "after the split", "") // so the snapshot is being written
 	err := n.Close()
 	if left, _ := os.ReadDir(filepath.Join(c.Dir, "snapshot")); err != nil || len(left) > 0 {
 		t.Errorf("Close: %v; snapshot files: %v", err, left)
@@ -328,32 +329,6 @@ func TestBackpressure(t *testing.T) {
 			do(t, n, request)
 		})
 	}
-}
-
-// During a snapshot, large writes are held back so that the checkpoint after it stays small. Small ones are not.
-func TestSnapshotPacesLargeWrites(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		n, disk := openGated(t, Config{})
-		disk.snapshotGate <- struct{}{}
-		n.locked(func() { n.step(replica.TakeSnapshot{}) })
-		var acknowledged atomic.Int64
-		var client sync.WaitGroup
-		client.Go(func() {
-			for range 50 {
-				put(t, n, "a", strings.Repeat("v", 1<<20))
-				acknowledged.Add(1)
-			}
-		})
-
-		synctest.Wait()
-		if acknowledged.Load() > 2+maxUnsyncedBytes>>20 {
-			t.Errorf("%d MiB were written during a snapshot that makes no progress", acknowledged.Load())
-		}
-
-		put(t, n, "small", "v")
-		<-disk.snapshotGate
-		client.Wait()
-	})
 }
 
 func TestTooManyAlarms(t *testing.T) {

@@ -217,7 +217,7 @@ func (n *Node) openReplica(log files.Log) (replica.OpenReport, error) {
 	n.replica = r
 	n.logBytes = log.Size()
 	n.snapshot.noteStore(r.Store())
-	n.snapshot.size = int64(r.Node().Snapshot().Size)
+	n.snapshot.newest = r.Node().Snapshot()
 	n.freeBytes.Store(math.MaxInt64) // until the first sync
 	return report, nil
 }
@@ -230,13 +230,12 @@ func (n *Node) removeLeftovers(report replica.OpenReport) error {
 		}
 	}
 
-	// A crash may have interrupted trim. The checksums begin just before the newest checkpoint.
+	// A crash may have interrupted replaceLog. The checksums begin just before the newest checkpoint.
 	if err := n.tolerateRefusal(n.storage.Trim(report.CRCs.First() + 1)); err != nil {
 		return err
 	}
-	n.snapshot.trimmed = n.replica.Node().Snapshot().Last.Index
 	// A crash can leave a snapshot that the log does not refer to. If it was being imported, a repair must not use it.
-	return removeSnapshotsUpTo(n.storage, report.Last, n.snapshotNames()...)
+	return removeSnapshotsUpTo(n.storage, report.Last, snapshotName(&n.snapshot.newest))
 }
 
 // mergeLogFiles replaces the log by a snapshot if it has more files than the size of the data explains. Each start adds
@@ -244,7 +243,7 @@ func (n *Node) removeLeftovers(report replica.OpenReport) error {
 func (n *Node) mergeLogFiles(logFiles int) error {
 	maxFiles := 0
 	// The allowance of 8 files keeps a small store from taking a snapshot at every start.
-	n.locked(func() { maxFiles = 8 + int((n.logBytes+n.snapshot.size)/files.SegmentSize) })
+	n.locked(func() { maxFiles = 8 + int((n.logBytes+int64(n.snapshot.newest.Size))/files.SegmentSize) })
 	if logFiles <= maxFiles {
 		return nil
 	}

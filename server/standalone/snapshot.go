@@ -11,6 +11,7 @@ import (
 	"github.com/castaway-kv/castaway/kv/mvcc"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/replica"
+	"github.com/castaway-kv/castaway/replica/wal"
 	"github.com/castaway-kv/castaway/server/internal/files"
 )
 
@@ -23,21 +24,18 @@ const writeReplayCost = 512
 
 // snapshotState tracks the node's snapshots.
 type snapshotState struct {
-	// size is the size in bytes of the last snapshot.
-	size int64
-	// storeSize and storeChanges describe the store in that snapshot.
+	// newest is the last snapshot that has replaced the files before it.
+	newest raft.Snapshot
+	// storeSize and storeChanges describe the store when the last snapshot began.
 	storeSize, storeChanges int64
-	// saving is set while a snapshot is being written, and written counts its bytes so far.
-	saving  bool
-	written int64
-	// unappliedBytes is the size of the writes that were in the log when that snapshot began, but are not in it.
-	unappliedBytes int64
-	// replayCost counts the keys that the comparisons and deletions since the last snapshot visit.
+	// replayCost counts the keys that the comparisons and deletions since then visit.
 	replayCost int64
-	// trimmed is the index of the newest snapshot whose predecessors and log records have been deleted.
-	trimmed raft.Index
-	// trims holds the deletions that are due. The first is in progress.
-	trims []trimJob
+	// job is the snapshot in progress, or nil. It ends when the files that it replaces have been deleted.
+	job *replica.SnapshotJob
+	// remainingBytes estimates how much of its file has yet to be written.
+	remainingBytes int64
+	// checkpointBytes is the size of the writes that were in the log when it began, but are not in it.
+	checkpointBytes int64
 	// aborted counts the snapshots for which there was no space.
 	aborted int
 	// imported is set during Import. From importIndex on, snapshots contain it instead of the replica's empty state.
@@ -51,30 +49,7 @@ func (s *snapshotState) noteStore(store *mvcc.Store) {
 }
 
 // isIdle reports whether there is neither a snapshot nor an import in progress.
-func (s *snapshotState) isIdle() bool { return !s.saving && s.imported == nil }
-
-func (s *snapshotState) isTrimming() bool { return len(s.trims) > 0 }
-
-// hasObsoleteFiles reports whether the files that the newest snapshot replaces are still on the disk. That includes the
-// time before their trim, which begins only when the checkpoint after the snapshot is synced.
-func (n *Node) hasObsoleteFiles() bool {
-	return n.snapshot.trimmed < n.replica.Node().Snapshot().Last.Index || n.snapshot.isTrimming()
-}
-
-// mayFreeSpaceSoon reports whether a snapshot is between its first byte and the deletion of the files that it replaces.
-// The disk is at its fullest then. If the snapshot is given up, its own file is deleted instead.
-func (n *Node) mayFreeSpaceSoon() bool { return n.snapshot.saving || n.hasObsoleteFiles() }
-
-// needsTrimmedSpace reports whether the next snapshot should wait until the old files are deleted.
-func (n *Node) needsTrimmedSpace() bool { return n.hasObsoleteFiles() && n.isDiskSmall() }
-
-// checkpointBytes returns the size of the entries that the log will repeat after the snapshot that is being written.
-func (n *Node) checkpointBytes() int64 {
-	if !n.snapshot.saving {
-		return 0
-	}
-	return n.snapshot.unappliedBytes + n.logBytes
-}
+func (s *snapshotState) isIdle() bool { return s.job == nil && s.imported == nil }
 
 // wantsSnapshot reports whether a snapshot is due: the WAL has grown by more than the size of the last snapshot, and
 // by more than minSnapshotLogBytes. Each key that a replay would visit counts as a byte, which takes about as long.
@@ -82,12 +57,15 @@ func (n *Node) checkpointBytes() int64 {
 // Large values that have grown the store count as if they were in that snapshot, and the bytes by which it has
 // shrunk count as if they were in the WAL.
 func (n *Node) wantsSnapshot() bool {
-	if !n.snapshot.isIdle() || n.needsTrimmedSpace() || n.isDiskFull() {
+	if !n.snapshot.isIdle() || n.isDiskFull() {
+		return false
+	}
+	if n.replica.Applied() == n.snapshot.newest.Last.Index { // it would only replace that snapshot with itself
 		return false
 	}
 
 	growth := n.liveGrowth()
-	return n.logBytes-growth+n.snapshot.replayCost > max(n.config.snapshotBytes, n.snapshot.size+growth)
+	return n.logBytes-growth+n.snapshot.replayCost > max(n.config.snapshotBytes, int64(n.snapshot.newest.Size)+growth)
 }
 
 // liveGrowth returns the bytes in the WAL that a snapshot would only write again, without freeing space or shortening
@@ -107,17 +85,9 @@ func (n *Node) liveGrowth() int64 {
 		return 0
 	}
 
-	entries := int64(n.replica.Applied() - n.replica.Node().Snapshot().Last.Index)
+	entries := int64(n.replica.Applied() - n.snapshot.newest.Last.Index)
 	writes := max(entries, store.Changes()-n.snapshot.storeChanges)
 	return max(0, min(n.logBytes, growth-writes*writeReplayCost))
-}
-
-// outrunsSnapshot reports whether the log grows too fast for the snapshot that is being written. The checkpoint after
-// a snapshot repeats all entries since it began, in one step.
-func (n *Node) outrunsSnapshot() bool {
-	// Beyond a fixed allowance, the log may grow by one byte for every ratio bytes of the snapshot.
-	const ratio = 8
-	return n.snapshot.saving && n.logBytes > maxUnsyncedBytes+n.snapshot.written/ratio
 }
 
 // Defragment implements server.Node.Defragment.
@@ -125,9 +95,9 @@ func (n *Node) Defragment(ctx context.Context) error {
 	var index raft.Index
 	var aborted int
 	isFull := false
-	if err := n.when(ctx, func() bool { return !n.snapshot.saving && !n.needsTrimmedSpace() }, func() {
+	if err := n.when(ctx, func() bool { return n.snapshot.job == nil }, func() {
 		index, aborted, isFull = n.replica.Applied(), n.snapshot.aborted, n.isDiskFull()
-		if !isFull && n.replica.Node().Snapshot().Last.Index < index {
+		if !isFull && n.snapshot.newest.Last.Index < index {
 			n.step(replica.TakeSnapshot{})
 		}
 	}); err != nil {
@@ -140,7 +110,7 @@ func (n *Node) Defragment(ctx context.Context) error {
 	// Wait until the old files are deleted, or until a snapshot is given up for lack of space.
 	isDone := false
 	if err := n.waitUntil(ctx, func() bool {
-		isDone = n.snapshot.trimmed >= index
+		isDone = n.snapshot.newest.Last.Index >= index
 		return isDone || n.snapshot.aborted > aborted
 	}); err != nil || isDone {
 		return err
@@ -148,40 +118,69 @@ func (n *Node) Defragment(ctx context.Context) error {
 	return kv.ErrNoSpace
 }
 
-// saveSnapshot writes a snapshot in the background.
-func (n *Node) saveSnapshot(s *replica.SnapshotJob) {
-	n.snapshot.saving = true
-	n.snapshot.written = 0
-	n.snapshot.unappliedBytes = n.ahead.bytes
-	n.snapshot.replayCost = 0
-	n.logBytes = 0
-	if n.snapshot.imported != nil && s.Last.Index >= n.snapshot.importIndex {
-		s.State = n.snapshot.imported
+// beginSnapshot notes a snapshot for which the replica has just split the log. Node.complete starts writing it once the
+// split is synced. The caller must hold n.mu.
+func (n *Node) beginSnapshot(job *replica.SnapshotJob) {
+	s := &n.snapshot
+	if s.imported != nil && job.Last.Index >= s.importIndex {
+		job.State = s.imported
 	}
-	n.snapshot.noteStore(s.State.Store())
 
-	n.workers.Go(func() {
-		var taken raft.Snapshot
-		err := n.storage.SaveSnapshot(func(w io.Writer) (string, error) {
-			if err := n.syncIfDeferred(); err != nil { // a snapshot that is ahead of the log counts as damage
-				return "", err
-			}
-			writer := &snapshotWriter{node: n, to: w}
-			size, checksum, err := s.Encode(writer)
-			if err == nil {
-				err = writer.check(minFreeToShrink) // even a tiny snapshot can have a large checkpoint
-			}
-			taken = raft.Snapshot{Last: s.Last, Size: size, Checksum: checksum}
-			return snapshotName(&taken), err
-		})
+	s.job = job
+	s.noteStore(job.State.Store())
+	s.replayCost = 0
+	s.remainingBytes = job.State.Size()
+	s.checkpointBytes = n.ahead.bytes
+	n.logBytes = 0
+}
 
-		n.measureFreeSpace()
-		if lacksSpace(err) {
-			n.config.Log.Error("no space for a snapshot, so the alarm NOSPACE is raised: free disk space, or delete "+
-				"keys, compact and defragment; then disarm the alarm", "data-dir", n.config.Dir, "error", err)
+// runSnapshot writes a snapshot and replaces the log before it, while requests continue. After a crash, Open deletes
+// either the new files or the old ones, depending on whether the checkpoint was inserted.
+func (n *Node) runSnapshot(job *replica.SnapshotJob) {
+	taken, err := n.saveSnapshot(job)
+	job.State = nil // its memory can be freed while the old files are deleted
+	if err == nil {
+		err = n.replaceLog(&taken, job.Checkpoint)
+	}
+
+	n.measureFreeSpace()
+	if lacksSpace(err) {
+		n.config.Log.Error("no space for a snapshot, so the alarm NOSPACE is raised: free disk space, or delete "+
+			"keys, compact and defragment; then disarm the alarm", "data-dir", n.config.Dir, "error", err)
+	}
+	n.locked(func() { n.endSnapshot(&taken, err) })
+}
+
+// saveSnapshot durably writes the snapshot's file.
+func (n *Node) saveSnapshot(job *replica.SnapshotJob) (taken raft.Snapshot, err error) {
+	if err := n.syncIfDeferred(); err != nil { // a snapshot that is ahead of the log counts as damage
+		return taken, err
+	}
+
+	err = n.storage.SaveSnapshot(func(w io.Writer) (string, error) {
+		writer := &snapshotWriter{node: n, to: w}
+		size, checksum, err := job.Encode(writer)
+		if err == nil {
+			err = writer.check(minFreeToShrink) // even a tiny snapshot can have a large checkpoint
 		}
-		n.locked(func() { n.endSnapshot(&taken, err) })
+		taken = raft.Snapshot{Last: job.Last, Size: size, Checksum: checksum}
+		return snapshotName(&taken), err
 	})
+	return taken, err
+}
+
+// replaceLog makes the log begin with a saved snapshot, and deletes the files that are then obsolete.
+func (n *Node) replaceLog(saved *raft.Snapshot, checkpoint *wal.Checkpoint) error {
+	record := checkpoint.Encode(saved.Size, saved.Checksum)
+	if err := n.storage.InsertCheckpoint(record); err != nil {
+		return err
+	}
+	n.locked(func() { n.snapshot.remainingBytes, n.snapshot.checkpointBytes = 0, 0 })
+
+	if err := n.tolerateRefusal(n.storage.Trim(record.Number)); err != nil {
+		return err
+	}
+	return n.tolerateRefusal(n.storage.RemoveSnapshots(snapshotName(saved)))
 }
 
 // lacksSpace reports whether a snapshot was given up for lack of space.
@@ -191,12 +190,13 @@ func lacksSpace(err error) bool {
 
 // endSnapshot tells the replica that a snapshot was saved, or that it failed with err.
 func (n *Node) endSnapshot(taken *raft.Snapshot, err error) {
-	n.snapshot.saving = false
+	n.snapshot.job = nil
+	n.snapshot.remainingBytes, n.snapshot.checkpointBytes = 0, 0
 	n.reportProgress()
 
 	switch {
 	case err == nil:
-		n.snapshot.size = int64(taken.Size)
+		n.snapshot.newest = *taken
 		n.step(replica.SnapshotSaved{Index: taken.Last.Index, Size: taken.Size, Checksum: taken.Checksum})
 	case lacksSpace(err):
 		n.snapshot.aborted++
@@ -236,9 +236,9 @@ func (w *snapshotWriter) check(minFree int64) error {
 	n := w.node
 	need := w.unchecked + minFree
 	if !n.locked(func() {
-		n.snapshot.written += w.unchecked
-		n.reportProgress()
-		need += n.unsyncedBytes + n.checkpointBytes()
+		n.snapshot.remainingBytes = max(0, n.snapshot.remainingBytes-w.unchecked)
+		n.reportProgress() // so that writes waiting for its space don't time out
+		need += n.unsyncedBytes + n.snapshot.checkpointBytes
 	}) {
 		return fmt.Errorf("%w: %w", files.ErrAborted, ErrStopped)
 	}

@@ -20,8 +20,8 @@ const (
 type space struct {
 	// free is the free space on the disk, of which the records that wait for a sync will take unsynced.
 	free, unsynced int64
-	// checkpoint is what the current snapshot will add to the log when it ends.
-	checkpoint int64
+	// snapshot and checkpoint are what the current snapshot has yet to write to its own file and to the log.
+	snapshot, checkpoint int64
 	// mayFreeSoon is set from the start of a snapshot until the files that it replaces are deleted.
 	mayFreeSoon bool
 
@@ -110,6 +110,9 @@ func (s space) fitsDisk(w demand) bool {
 	if w.growth > 0 {
 		reserve = minFreeToGrow + s.checkpoint
 	}
+	if w.bytes > largeWriteBytes { // small writes hardly compete with a snapshot, so they need not wait for it
+		reserve += s.snapshot
+	}
 	return s.free >= s.unsynced+w.bytes+reserve
 }
 
@@ -122,7 +125,7 @@ func (s space) fitsQuota(growth int64) bool {
 func (n *Node) space() space {
 	return space{
 		free: n.freeBytes.Load(), unsynced: n.unsyncedBytes,
-		checkpoint: n.checkpointBytes(), mayFreeSoon: n.mayFreeSpaceSoon(),
+		snapshot: n.snapshot.remainingBytes, checkpoint: n.snapshot.checkpointBytes, mayFreeSoon: n.snapshot.job != nil,
 		size: n.replica.Machine().Size(), quota: n.config.Limits.Quota, growthAhead: n.ahead.growth,
 		alarm: n.alarmState(),
 	}

@@ -17,6 +17,7 @@ import (
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/replica"
+	"github.com/castaway-kv/castaway/replica/wal"
 	"github.com/castaway-kv/castaway/server/internal/files"
 )
 
@@ -24,6 +25,7 @@ func TestSpacePolicy(t *testing.T) {
 	const plenty, unlimited = 1 << 40, -1
 	put := demand{bytes: 100, growth: 200, maxGrowth: 200}
 	copyingPut := demand{bytes: 100, growth: 200, maxGrowth: 1000}
+	largePut := demand{bytes: 1 << 20, growth: 1 << 20, maxGrowth: 1 << 20}
 	deletion := demand{bytes: 100}
 
 	for _, c := range []struct {
@@ -54,6 +56,9 @@ func TestSpacePolicy(t *testing.T) {
 		{"may fit after a snapshot", space{mayFreeSoon: true, quota: unlimited}, put, wait, wait},
 		{"deletion after a snapshot", space{mayFreeSoon: true, quota: unlimited}, deletion, wait, wait},
 		{"behind a checkpoint", space{free: minFreeToGrow + 100, checkpoint: 1, mayFreeSoon: true, quota: unlimited}, put, wait, wait},
+		{"small write before a snapshot", space{free: plenty, snapshot: plenty, mayFreeSoon: true, quota: unlimited}, put, admit, admit},
+		{"large write before a snapshot", space{free: plenty, snapshot: plenty, mayFreeSoon: true, quota: unlimited}, largePut, wait, wait},
+		{"large write beside a snapshot", space{free: plenty, snapshot: 1 << 30, mayFreeSoon: true, quota: unlimited}, largePut, admit, admit},
 		{"a snapshot frees no quota", space{free: plenty, mayFreeSoon: true, quota: 1}, put, raiseAlarm, compactHistory},
 
 		{"behind an alarm", space{free: plenty, quota: unlimited, alarm: pendingAlarm}, put, wait, wait},
@@ -129,7 +134,7 @@ func (d smallDisk) SaveSnapshot(save func(io.Writer) (string, error)) error {
 func awaitIdle(t *testing.T, n *Node) {
 	t.Helper()
 	if err := n.waitUntil(t.Context(), func() bool {
-		return !n.mayFreeSpaceSoon() && n.replica.Applied() == n.replica.Node().Last().Index
+		return n.snapshot.job == nil && n.replica.Applied() == n.replica.Node().Last().Index
 	}); err != nil {
 		t.Fatal(err)
 	}
@@ -197,13 +202,14 @@ func TestNoRoomOnDisk(t *testing.T) {
 // tightDisk has space for a put only while it has one copy of the store.
 type tightDisk struct {
 	*gatedStorage
-	hasTwoCopies atomic.Bool
+	checkpointGate chan struct{}
+	hasTwoCopies   atomic.Bool
 }
 
 // openTight opens a node on a tightDisk, and puts the key "before".
 func openTight(t *testing.T) (*Node, *tightDisk) {
 	t.Helper()
-	disk := &tightDisk{gatedStorage: newGatedStorage()}
+	disk := &tightDisk{gatedStorage: newGatedStorage(), checkpointGate: make(chan struct{}, 1)}
 	n := open(t, Config{Compaction: Compaction{KeepAll: true}, open: func(string) (storage, error) { return disk, nil }})
 	put(t, n, "before", "")
 	return n, disk
@@ -221,6 +227,12 @@ func (d *tightDisk) SaveSnapshot(save func(io.Writer) (string, error)) error {
 	return d.gatedStorage.SaveSnapshot(save)
 }
 
+func (d *tightDisk) InsertCheckpoint(wal.Encoded) error {
+	d.checkpointGate <- struct{}{}
+	<-d.checkpointGate
+	return nil
+}
+
 func (d *tightDisk) RemoveSnapshots(string, ...string) error {
 	d.hasTwoCopies.Store(false)
 	return nil
@@ -231,11 +243,11 @@ func TestPutWaitsForTheSpaceOfASnapshot(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n, disk := openTight(t)
 		disk.snapshotGate <- struct{}{}
-		disk.syncGate <- struct{}{}
+		disk.checkpointGate <- struct{}{}
 		n.locked(func() { n.step(replica.TakeSnapshot{}) })
 
 		var clients sync.WaitGroup
-		for i, gate := range []chan struct{}{disk.snapshotGate, disk.syncGate} {
+		for i, gate := range []chan struct{}{disk.snapshotGate, disk.checkpointGate} {
 			synctest.Wait()
 			clients.Go(func() { put(t, n, fmt.Sprint("k", i), "") })
 			synctest.Wait()
@@ -261,14 +273,14 @@ func TestAlarmNeedsAPutThatDoesNotFit(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				n, disk := openTight(t)
-				disk.syncGate <- struct{}{}
+				disk.checkpointGate <- struct{}{}
 				n.locked(func() { n.step(replica.TakeSnapshot{}) })
 				synctest.Wait()
 
 				var client sync.WaitGroup
 				client.Go(func() { _, _ = n.Do(t.Context(), kv.PutRequest{Key: "k", Value: strings.Repeat("v", c.bytes)}) })
 				synctest.Wait()
-				<-disk.syncGate
+				<-disk.checkpointGate
 
 				client.Wait()
 				if alarms := n.Status().Alarms; len(alarms) != c.alarms {

@@ -101,11 +101,8 @@ func (n *Node) step(in replica.Input) *replica.Effects {
 		n.jobs <- n.unwritten
 		n.unwritten = nil
 	}
-	if e.Trim > 0 {
-		n.trim(e.Trim)
-	}
 	if e.Save != nil {
-		n.saveSnapshot(e.Save)
+		n.beginSnapshot(e.Save)
 	}
 
 	for i := range e.Replies {
@@ -129,12 +126,4 @@ func (n *Node) step(in replica.Input) *replica.Effects {
 		n.fail(fmt.Errorf("server: a bug, please report it: %w", e.Violation))
 	}
 	return e
-}
-
-// snapshotNames returns the names of the snapshot files that the log refers to, newest first.
-func (n *Node) snapshotNames() (names []string) {
-	for _, s := range n.replica.Node().Snapshots() {
-		names = append(names, snapshotName(&s))
-	}
-	return names
 }

@@ -25,6 +25,7 @@ type storage interface {
 	Append([]wal.Encoded) error
 	Sync() error
 	Mark(files.Marker) error
+	InsertCheckpoint(wal.Encoded) error
 	Trim(number uint64) error
 	SaveSnapshot(save func(io.Writer) (name string, err error)) error
 	OpenSnapshot(name string) (*os.File, error)
@@ -44,6 +45,7 @@ func (nopStorage) Truncate(wal.LogEnd) error               { return nil }
 func (nopStorage) Append([]wal.Encoded) error              { return nil }
 func (nopStorage) Sync() error                             { return nil }
 func (nopStorage) Mark(files.Marker) error                 { return nil }
+func (nopStorage) InsertCheckpoint(wal.Encoded) error      { return nil }
 func (nopStorage) Trim(uint64) error                       { return nil }
 func (nopStorage) OpenSnapshot(string) (*os.File, error)   { return nil, os.ErrNotExist }
 func (nopStorage) RemoveSnapshots(string, ...string) error { return nil }
@@ -255,59 +257,16 @@ func (n *Node) syncIfDeferred() error {
 	return n.storage.Sync()
 }
 
-// complete tells the replica that records are synced. The caller must hold n.mu.
+// complete tells the replica that records are synced, and starts writing a snapshot that was waiting for them. The
+// caller must hold n.mu.
 func (n *Node) complete(records []wal.Encoded) {
 	n.reportProgress()
 	for i := range records {
 		n.unsyncedBytes -= int64(len(records[i].Data))
+		if records[i].Split {
+			job := n.snapshot.job
+			n.workers.Go(func() { n.runSnapshot(job) })
+		}
 	}
 	n.step(replica.Synced{})
-}
-
-// trimJob describes the files that a snapshot has made obsolete.
-type trimJob struct {
-	// before is the number of the first WAL record to keep.
-	before uint64
-	// keep names the snapshot files to keep, newest first. snapshot is the index of the newest.
-	keep     []string
-	snapshot raft.Index
-}
-
-// trim deletes the WAL records before recordNumber, and the obsolete snapshots. That can take seconds, so it happens
-// in the background. Close waits for it, and after a crash, Open finishes it. The caller must hold n.mu.
-func (n *Node) trim(recordNumber uint64) {
-	j := trimJob{recordNumber, n.snapshotNames(), n.replica.Node().Snapshot().Last.Index}
-	if !n.snapshot.isTrimming() {
-		n.workers.Go(n.runTrims)
-	}
-	n.snapshot.trims = append(n.snapshot.trims, j)
-}
-
-func (n *Node) runTrims() {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	for n.snapshot.isTrimming() {
-		j := n.snapshot.trims[0]
-		n.mu.Unlock()
-		if err := n.deleteFiles(j); err != nil {
-			n.fail(err)
-		}
-		n.measureFreeSpace()
-
-		n.mu.Lock()
-		n.snapshot.trimmed = j.snapshot
-		n.snapshot.trims = n.snapshot.trims[1:]
-		n.reportProgress()
-	}
-	n.timer.Reset(0) // the next snapshot may be due
-}
-
-func (n *Node) deleteFiles(j trimJob) error {
-	if err := n.syncIfDeferred(); err != nil {
-		return err
-	}
-	if err := n.tolerateRefusal(n.storage.Trim(j.before)); err != nil {
-		return err
-	}
-	return n.tolerateRefusal(n.storage.RemoveSnapshots(j.keep[0], j.keep[1:]...))
 }

@@ -169,7 +169,7 @@ func (n *Node) hasCapacity(w *write) bool {
 	// In the second case, the puts ahead could push w over the limit, so it waits until they are applied.
 	case keys > machine.DefaultBudget && costlyIsWaiting, keys > max(w.keys, n.maxScanKeys()):
 		return false
-	case w.bytes > largeWriteBytes && (n.unsyncedBytes > maxUnsyncedBytes || n.outrunsSnapshot()):
+	case w.bytes > largeWriteBytes && n.unsyncedBytes > maxUnsyncedBytes:
 		return false
 	}
 	return len(n.waiting) < maxWaitingForWrite && n.snapshot.imported == nil

@@ -177,14 +177,24 @@ func (d *Dir) mutate(opName string, f func() error) error {
 	return d.recordError(opName, f())
 }
 
-// cleanUp is like mutateAllowingRefusal, for an f that only removes obsolete files. Other calls need not wait for it,
-// except that the caller must not close d meanwhile.
+// mutateConcurrently is like mutate, for an f that doesn't touch the open volume or the marker. Other calls need not
+// wait for it, except that the caller must not close d meanwhile.
+func (d *Dir) mutateConcurrently(opName string, f func() error) error {
+	return runUnlocked(d.mutate, opName, f)
+}
+
+// cleanUp is like mutateConcurrently, for an f that only removes obsolete files, so ErrRefused isn't permanent.
 func (d *Dir) cleanUp(opName string, f func() error) error {
-	if err := d.mutate(opName, func() error { return nil }); err != nil {
+	return runUnlocked(d.mutateAllowingRefusal, opName, f)
+}
+
+// runUnlocked calls f between two calls of mutate, which check that the directory is writable and record f's error.
+func runUnlocked(mutate func(string, func() error) error, opName string, f func() error) error {
+	if err := mutate(opName, func() error { return nil }); err != nil {
 		return err
 	}
 	err := f()
-	return d.mutateAllowingRefusal(opName, func() error { return err })
+	return mutate(opName, func() error { return err })
 }
 
 // checkWritable returns an error if the directory is closed, has failed, or has lost its lock. The caller must hold

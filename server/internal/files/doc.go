@@ -14,9 +14,9 @@
 //
 // A volume is a log of github.com/tidwall/wal, whose index is the number of the record. That library does not survive
 // every crash: it can't open a log with a torn tail, it returns flipped bits, it does not sync its directory, and after
-// an error its memory and its file differ. So it is used only for writing. Each start of the member, each Base record
-// and each gap in the numbers begins a new volume. For reading, replica/wal searches the bytes of the files for
-// records. So no damage can make the library fail, and trimming the log means removing volumes.
+// an error its memory and its file differ. So it is used only for writing. Each start of the member, each Base or
+// Split record, and each gap in the numbers begins a new volume. For reading, replica/wal searches the bytes of the
+// files for records. So no damage can make the library fail, and trimming the log means removing volumes.
 //
 // On Linux, the newest file is extended with zeros to its final size, which makes syncs faster. They remain after a
 // crash, and the next start removes them like a torn tail.

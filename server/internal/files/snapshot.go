@@ -17,7 +17,7 @@ const partSuffix = ".part"
 
 // SaveSnapshot writes a snapshot that is either complete and durable or absent. save writes the contents and returns
 // the snapshot's name, which may depend on them. An existing snapshot with the same name is replaced. SaveSnapshot can
-// run at the same time as all other methods except SaveSnapshot itself. If the disk is full, or save returns
+// run at the same time as all other methods except itself and Close. If the disk is full, or save returns
 // ErrAborted, the error matches ErrAborted and the directory remains usable.
 func (d *Dir) SaveSnapshot(save func(w io.Writer) (name string, err error)) error {
 	d.mu.Lock()
@@ -37,8 +37,8 @@ func (d *Dir) SaveSnapshot(save func(w io.Writer) (name string, err error)) erro
 		return err
 	}
 
-	return d.mutate("saving a snapshot", func() error {
-		// Any other error of writeSnapshot is returned from here, so that mutate makes it permanent.
+	return d.mutateConcurrently("saving a snapshot", func() error {
+		// Any other error of writeSnapshot is returned from here, so that it becomes permanent.
 		if err != nil {
 			return err
 		}

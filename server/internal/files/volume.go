@@ -179,7 +179,7 @@ func (d *Dir) remove(file string) error {
 }
 
 // Append writes records to the WAL. They are durable after the next Sync. It starts a new WAL directory (volume) after
-// Open, at each checkpoint record, and wherever record numbers are not consecutive.
+// Open, at each checkpoint or split, and wherever record numbers are not consecutive.
 func (d *Dir) Append(records []wal.Encoded) error {
 	return d.mutate("appending to the log", func() error {
 		for len(records) > 0 {
@@ -201,7 +201,7 @@ func (d *Dir) Append(records []wal.Encoded) error {
 }
 
 // countAppendable returns how many leading records can go into the open tidwall/wal log in one batch: those before the
-// next checkpoint or non-consecutive record number. A batch ends after SegmentSize bytes, so that its buffer is reused.
+// next one that needs a new volume. A batch ends after SegmentSize bytes, so that its buffer is reused.
 func (v *volumeLog) countAppendable(records []wal.Encoded) int {
 	if v.current == nil {
 		return 0
@@ -211,9 +211,9 @@ func (v *volumeLog) countAppendable(records []wal.Encoded) int {
 	for i := range records {
 		r := &records[i]
 		isConsecutive := r.Number == v.next+uint64(i)
-		// A checkpoint must begin its volume, so that Trim can remove all that precedes it.
-		isLaterCheckpoint := r.Base && r.Number != v.first()
-		if !isConsecutive || isLaterCheckpoint || size > SegmentSize {
+		// A checkpoint or a split must begin its volume, so that Trim can remove all that precedes it.
+		needsNewVolume := (r.Base || r.Split) && r.Number != v.first()
+		if !isConsecutive || needsNewVolume || size > SegmentSize {
 			return i
 		}
 		size += len(r.Data)
@@ -243,7 +243,7 @@ func (d *Dir) write(records []wal.Encoded) error {
 		v.newestName = "" // the sizes of the files are unknown, so they must not be truncated
 	}
 	if size > 3*SegmentSize {
-		// Both the batch and the library's cache would keep a copy of a large checkpoint or group of writes.
+		// Both the batch and the library's cache would keep a copy of a large record.
 		v.batch = tidwall.Batch{}
 		_ = v.current.ClearCache() // fails only if the write has failed too
 	}
