@@ -39,5 +39,7 @@ func (n node) Do(ctx context.Context, request kv.Request) (kv.Response, error) {
 }
 
 func (n node) Watch(ctx context.Context) frontend.WatchStream { return n.OpenStream(ctx) }
-func (n node) Status() server.Status                          { return server.Status(n.Node.Status()) }
-func (n node) Identity() server.Identity                      { return server.Identity(n.Node.Identity()) }
+
+func (n node) Status() server.Status { return server.Status(n.Node.Status()) }
+
+func (n node) Identity() server.Identity { return server.Identity(n.Node.Identity()) }

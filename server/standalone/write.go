@@ -83,6 +83,7 @@ func (n *Node) offerWrite(ctx context.Context, in replica.Request, w *write) (de
 			pending = n.admitWrite(in, w)
 		case raiseAlarm:
 			pending = n.raiseNoSpace(n.space().fitsDisk(n.demandOf(w))) // if the disk has space, the quota doesn't
+		default: // the caller carries out the other decisions
 		}
 	})
 	return decided, pending, cmp.Or(err, refusal)
