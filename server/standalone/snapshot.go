@@ -93,11 +93,15 @@ func (n *Node) liveGrowth() int64 {
 // Defragment implements server.Node.Defragment.
 func (n *Node) Defragment(ctx context.Context) error {
 	var index raft.Index
+	var earlier *replica.SnapshotJob
+	n.locked(func() { index, earlier = n.replica.Applied(), n.snapshot.job })
+
+	// Any snapshot that begins after this call will do. Under load, there may never be a moment without one.
 	var aborted int
 	isFull := false
-	if err := n.when(ctx, func() bool { return n.snapshot.job == nil }, func() {
-		index, aborted, isFull = n.replica.Applied(), n.snapshot.aborted, n.isDiskFull()
-		if !isFull && n.snapshot.newest.Last.Index < index {
+	if err := n.when(ctx, func() bool { return earlier == nil || n.snapshot.job != earlier }, func() {
+		aborted, isFull = n.snapshot.aborted, n.isDiskFull()
+		if !isFull && n.snapshot.job == nil && n.snapshot.newest.Last.Index < index {
 			n.step(replica.TakeSnapshot{})
 		}
 	}); err != nil {

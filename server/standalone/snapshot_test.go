@@ -186,3 +186,45 @@ func TestWritesDuringASnapshotAreLoggedOnce(t *testing.T) {
 		}
 	})
 }
+
+// steppedStorage keeps nothing, and needs a token for each snapshot.
+type steppedStorage struct {
+	nopStorage
+	tokens chan struct{}
+}
+
+func (s steppedStorage) SaveSnapshot(save func(io.Writer) (string, error)) error {
+	<-s.tokens
+	return s.nopStorage.SaveSnapshot(save)
+}
+
+// If each snapshot is due as soon as the previous one ends, Defragment waits only for the first that began after it.
+func TestDefragmentAmongConstantSnapshots(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		disk := steppedStorage{tokens: make(chan struct{})}
+		defer close(disk.tokens)
+		n := open(t, Config{open: func(string) (storage, error) { return disk, nil }})
+		makeSnapshotDue := func() {
+			put(t, n, "k", "")
+			n.locked(func() { n.snapshot.replayCost = 2 * minSnapshotLogBytes })
+		}
+
+		makeSnapshotDue()
+		put(t, n, "not in the first snapshot", "")
+		done := make(chan error, 1)
+		go func() { done <- n.Defragment(t.Context()) }()
+		synctest.Wait()
+
+		for snapshots, wantDone := range []int{0, 1} {
+			makeSnapshotDue()
+			disk.tokens <- struct{}{}
+			synctest.Wait()
+			if len(done) != wantDone {
+				t.Fatalf("after %d snapshots, %d calls have returned, want %d", snapshots+1, len(done), wantDone)
+			}
+		}
+		if err := <-done; err != nil {
+			t.Error(err)
+		}
+	})
+}
