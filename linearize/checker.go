@@ -198,7 +198,7 @@ func (mc *modelChecker[S, I, O]) searchSegments(v *Verdict, unfinished []*segmen
 			v.recordAlgorithm(DepthFirst)
 			s := newSearch(mc, *seg)
 			result := s.run(stepsPerOp * int64(len(seg.ops)))
-			seg.reached = max(seg.reached, s.deepest.called)
+			seg.reached = max(seg.reached, s.progress())
 			switch {
 			case result == Linearizable:
 				orders = append(orders, s.deepest.order.order())
@@ -211,7 +211,7 @@ func (mc *modelChecker[S, I, O]) searchSegments(v *Verdict, unfinished []*segmen
 					"give more steps or time, or check a shorter history",
 					mc.budget.Steps, s.deepest.order.length(), seg.partitionSize)
 				return
-			case s.bytes > budget.MaxSearchBytes:
+			case s.isOutOfMemory():
 				outOfMemory = true // another partition may still have a violation
 			default:
 				hard = append(hard, seg)

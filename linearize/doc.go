@@ -84,7 +84,8 @@
 //
 // If a client calls an operation at the time when its previous one returned, the times alone would let the two swap.
 // With Model.SequentialClients, the sweep and the search hold such an operation back until its predecessor has taken
-// effect, and the blocks of a register are sorted topologically. A model's own solver ignores ties, so its order counts
+// effect, and the blocks of a register are sorted topologically. The search doesn't even look at it until then, which
+// keeps a long chain of ties as cheap as any other sequence. A model's own solver ignores ties, so its order counts
 // only if it happens to respect them.
 //
 // # Windows

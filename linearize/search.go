@@ -13,6 +13,10 @@ import (
 // searchNodeBytes is the approximate size of a searchNode with a small state, including its entry in search.visited.
 const searchNodeBytes = 256
 
+// bytesPerOrderedOp is the memory that a search may use on top of budget.MaxSearchBytes for each operation in its
+// longest order. A history that needs no backtracking therefore stays within the limit, however long it is.
+const bytesPerOrderedOp = 2 << 10
+
 // opsPerTable is the number of consecutive operations whose nodes share a table in search.visited.
 const opsPerTable = 256
 
@@ -20,13 +24,17 @@ const opsPerTable = 256
 type search[S, I, O any] struct {
 	*modelChecker[S, I, O]
 	segment[S]
+	// An operation is its position in segment.ops here. Those that are tied to a predecessor in the segment are listed
+	// in successors under that predecessor, and all others in untied.
+	untied     []int32
+	successors map[int32][]int32
 	// visited holds all nodes by their hash, so that none is explored twice. Each stretch of opsPerTable operations
 	// has its own table, because small tables are faster.
 	visited []map[uint64]*searchNode[S]
 	// deepest is the complete linearization if one was found, and otherwise the longest partial one.
 	deepest *searchNode[S]
 	// bytes is the estimated size of all nodes.
-	bytes int
+	bytes int64
 	// scratch holds the candidates of a node until it turns out to be new.
 	scratch []int32
 }
@@ -36,10 +44,13 @@ type searchNode[S any] struct {
 	state  S
 	order  *orderList
 	parent *searchNode[S]
-	// candidates holds the history indices of the operations that may come next, in call order. All others among the
-	// segment's first called operations are linearized.
+	// candidates holds the operations that may come next, in call order. An untied operation joins them when no earlier
+	// return keeps it out, and called counts those that have. A tied one joins them once its predecessor is linearized,
+	// so that a long chain of ties takes only one place. It must wait if it was called after firstReturn.
 	candidates []int32
 	called     int
+	// firstReturn is the earliest return among the candidates.
+	firstReturn int64
 	// tried counts the candidates that need not be tried any more.
 	tried int
 	// sameHash is the previous node with the same hash, or nil.
@@ -51,16 +62,57 @@ func newSearch[S, I, O any](mc *modelChecker[S, I, O], seg segment[S]) *search[S
 	for range len(seg.ops)/opsPerTable + 1 {
 		s.visited = append(s.visited, map[uint64]*searchNode[S]{})
 	}
+	s.separateTies()
 
-	s.deepest = &searchNode[S]{state: seg.start, order: seg.before}
-	s.deepest.candidates, s.deepest.called = s.addCandidates(nil, 0)
+	root := &searchNode[S]{state: seg.start, order: seg.before}
+	root.candidates, root.called, root.firstReturn = s.addCandidates(nil, 0)
+	s.deepest = root
 	return s
+}
+
+// separateTies fills s.untied and s.successors.
+func (s *search[S, I, O]) separateTies() {
+	positions := map[int]int32{}
+	if s.predecessors != nil {
+		s.successors = map[int32][]int32{}
+		for k, i := range s.ops {
+			positions[i] = int32(k)
+		}
+	}
+
+	s.untied = make([]int32, 0, len(s.ops))
+	for k, i := range s.ops {
+		before, isTied := s.predecessors[i]
+		if position, inSegment := positions[before]; isTied && inSegment {
+			s.successors[position] = append(s.successors[position], int32(k))
+		} else {
+			s.untied = append(s.untied, int32(k))
+		}
+	}
+}
+
+// event returns the operation at position k of the segment.
+func (s *search[S, I, O]) event(k int32) *Event[I, O] { return &s.history[s.ops[k]] }
+
+// orderedOps returns the number of the segment's operations that are linearized in order.
+func (s *search[S, I, O]) orderedOps(order *orderList) int {
+	return int(order.length() - s.before.length())
+}
+
+// progress returns the position in the segment up to which the search has found an order, give or take concurrency.
+func (s *search[S, I, O]) progress() int {
+	return s.orderedOps(s.deepest.order) + len(s.deepest.candidates)
+}
+
+// isOutOfMemory reports whether the nodes have outgrown the memory limit.
+func (s *search[S, I, O]) isOutOfMemory() bool {
+	return s.bytes > budget.MaxSearchBytes+bytesPerOrderedOp*int64(s.orderedOps(s.deepest.order))
 }
 
 // run searches for up to maxSteps. The result is Undecided if those, the check's budget or the memory run out.
 func (s *search[S, I, O]) run(maxSteps int64) Result {
 	stepLimit := s.budget.Steps + maxSteps
-	hasResponse := func(i int32) bool { return s.history[i].Outcome == Completed }
+	hasResponse := func(k int32) bool { return s.event(k).Outcome == Completed }
 
 	for node := s.deepest; node != nil; {
 		switch {
@@ -70,9 +122,9 @@ func (s *search[S, I, O]) run(maxSteps int64) Result {
 			return Linearizable
 		case node.tried == len(node.candidates):
 			node = node.parent
-		case s.predecessors != nil && s.mustWait(node):
+		case s.event(node.candidates[node.tried]).Call > node.firstReturn:
 			node.tried++
-		case s.budget.Steps >= stepLimit, s.bytes > budget.MaxSearchBytes, !s.budget.SpendOn(s.size(node.state)):
+		case s.budget.Steps >= stepLimit, s.isOutOfMemory(), !s.budget.SpendOn(s.size(node.state)):
 			return Undecided
 		default:
 			// Descend to the new node, or stay here to try the next candidate.
@@ -82,25 +134,13 @@ func (s *search[S, I, O]) run(maxSteps int64) Result {
 	return Violation
 }
 
-// mustWait reports whether the next candidate of node has a predecessor that isn't linearized yet.
-func (s *search[S, I, O]) mustWait(node *searchNode[S]) bool {
-	before, ok := s.predecessors[int(node.candidates[node.tried])]
-	// A predecessor comes earlier in the list, and is usually close.
-	for k := node.tried - 1; ok && k >= 0; k-- {
-		if int(node.candidates[k]) == before {
-			return true
-		}
-	}
-	return false
-}
-
 // tryNext extends parent by its next candidate. It returns nil if that is impossible or leads to a visited node.
 func (s *search[S, I, O]) tryNext(parent *searchNode[S]) *searchNode[S] {
 	k := parent.tried
 	parent.tried++
 
-	op := &s.history[parent.candidates[k]]
-	state, ok := s.step(parent.state, int(parent.candidates[k]))
+	op := s.event(parent.candidates[k])
+	state, ok := s.step(parent.state, s.ops[parent.candidates[k]])
 	switch {
 	case !ok, s.feasible != nil && !s.feasible(state):
 		return nil
@@ -114,8 +154,9 @@ func (s *search[S, I, O]) tryNext(parent *searchNode[S]) *searchNode[S] {
 
 // visit returns the node in which parent.candidates[k] has led to state, or nil if an equal node exists.
 func (s *search[S, I, O]) visit(parent *searchNode[S], k int, state S) *searchNode[S] {
+	chosen := parent.candidates[k]
 	others := slices.Delete(append(s.scratch[:0], parent.candidates...), k, k+1)
-	candidates, called := s.addCandidates(others, parent.called)
+	candidates, called, firstReturn := s.addCandidates(append(others, s.successors[chosen]...), parent.called)
 	s.scratch = candidates
 
 	// The candidates determine which operations are linearized, so with the state they identify the node.
@@ -125,7 +166,7 @@ func (s *search[S, I, O]) visit(parent *searchNode[S], k int, state S) *searchNo
 	}
 
 	// Many small tables keep the nodes near the current position in the CPU cache.
-	table := s.visited[called/opsPerTable] // equal candidates imply an equal number of calls
+	table := s.visited[s.orderedOps(parent.order)/opsPerTable] // equal nodes have orders of equal length
 	first := table[hash]
 	for old := first; old != nil; old = old.sameHash {
 		if slices.Equal(old.candidates, candidates) && s.equal(old.state, state) {
@@ -134,39 +175,42 @@ func (s *search[S, I, O]) visit(parent *searchNode[S], k int, state S) *searchNo
 	}
 
 	node := &searchNode[S]{
-		state: state, order: parent.order.extend(int(parent.candidates[k])), parent: parent,
-		candidates: slices.Clone(candidates), called: called, sameHash: first,
+		state: state, order: parent.order.extend(s.ops[chosen]), parent: parent,
+		candidates: slices.Clone(candidates), called: called, firstReturn: firstReturn, sameHash: first,
 	}
 	table[hash] = node
 	// Each candidate is an int32 of 4 bytes.
-	s.bytes += searchNodeBytes + s.size(state) + 4*len(candidates)
+	s.bytes += int64(searchNodeBytes + s.size(state) + 4*len(candidates))
 	if node.order.length() > s.deepest.order.length() {
 		s.deepest = node
 	}
 	return node
 }
 
-// addCandidates appends the operations from s.ops[next] on that were called before any candidate returned. It also
-// returns the position in s.ops of the first that was not.
-func (s *search[S, I, O]) addCandidates(candidates []int32, next int) ([]int32, int) {
-	firstReturn := int64(math.MaxInt64)
-	for _, i := range candidates {
-		firstReturn = min(firstReturn, s.returnTime(int(i)))
+// addCandidates adds the operations from s.untied[next] on that were called before any candidate returned. It also
+// returns the position in s.untied of the first that was not, and the earliest return among all candidates.
+func (s *search[S, I, O]) addCandidates(candidates []int32, next int) (_ []int32, called int, firstReturn int64) {
+	firstReturn = math.MaxInt64
+	for _, k := range candidates {
+		firstReturn = min(firstReturn, s.returnTime(s.ops[k]))
 	}
 
-	for ; next < len(s.ops) && s.history[s.ops[next]].Call <= firstReturn; next++ {
-		candidates = append(candidates, int32(s.ops[next]))
-		firstReturn = min(firstReturn, s.returnTime(s.ops[next]))
+	for ; next < len(s.untied) && s.event(s.untied[next]).Call <= firstReturn; next++ {
+		candidates = append(candidates, s.untied[next])
+		firstReturn = min(firstReturn, s.returnTime(s.ops[s.untied[next]]))
 	}
-	return candidates, next
+	if len(s.successors) > 0 {
+		slices.Sort(candidates)
+	}
+	return candidates, next, firstReturn
 }
 
 // reportViolation stores in v that the search has failed. It blames the first operation to return among those that
 // are missing from the longest partial linearization.
 func (s *search[S, I, O]) reportViolation(v *Verdict) {
-	stuck := int(slices.MinFunc(s.deepest.candidates, func(a, b int32) int {
-		return cmp.Compare(s.returnTime(int(a)), s.returnTime(int(b)))
-	}))
+	stuck := s.ops[slices.MinFunc(s.deepest.candidates, func(a, b int32) int {
+		return cmp.Compare(s.returnTime(s.ops[a]), s.returnTime(s.ops[b]))
+	})]
 
 	v.Result = Violation
 	v.Rule = RuleNoOrder
@@ -175,6 +219,6 @@ func (s *search[S, I, O]) reportViolation(v *Verdict) {
 	v.Reason = fmt.Sprintf("%s fits nowhere: the longest order has %d of %d operations",
 		s.describeOp(stuck), len(v.Order), s.partitionSize)
 	if len(v.Order) > 0 {
-		v.Reason += fmt.Sprintf(" and ends in the state %v", s.deepest.state)
+		v.Reason += " and ends in the state " + formatState(s.deepest.state)
 	}
 }

@@ -202,6 +202,9 @@ func (s *sweep[S, I, O]) processReturn(slot int) {
 			relevant = s.relevantUnknown()
 		}
 		for _, c := range relevant {
+			if len(s.configs) > s.maxConfigs {
+				break // the outer loop gives up next
+			}
 			s.linearizeUnknown(&from, c)
 		}
 	}
