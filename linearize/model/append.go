@@ -18,58 +18,24 @@ type appendInput struct {
 	reads *[]string
 }
 
-// appendState is the string value of a key. If unknownPrefix is set, no response has revealed the initial value yet,
-// and text is only what has been appended to it.
-type appendState struct {
-	text          string
-	unknownPrefix bool
-	// isUnread is set if no read returns text or an extension of it. Only a put can lead from there to a value that is
-	// read, so all such states are equivalent, which spares the search the orders of the appends before that put.
-	isUnread bool
-}
-
-// String returns the value, with "…" in place of an unknown prefix.
-func (g appendState) String() string {
-	if g.unknownPrefix {
-		return "…" + g.text
-	}
-	return g.text
-}
-
-// after returns the state after a put or an append.
-func (g appendState) after(in appendInput) appendState {
-	if in.f == "put" {
-		g = appendState{}
-	}
-	g.text += in.value
-	if !g.unknownPrefix && !g.isUnread {
-		// Extensions of a text directly follow it in sorted order.
-		n, _ := slices.BinarySearch(*in.reads, g.text)
-		g.isUnread = n == len(*in.reads) || !strings.HasPrefix((*in.reads)[n], g.text)
-	}
-	return g
-}
-
 // appendKVModel maps keys to strings that can be read, set, or appended to. All are initially empty. It is the store of
 // MIT 6.824's labs and of porcupine's kv histories.
 var appendKVModel = linearize.Model[appendState, appendInput, string]{
 	Step: func(s appendState, in appendInput, out *string) (appendState, bool) {
-		if in.f != "get" {
-			return s.after(in), true
+		switch {
+		case in.f == "put":
+			return newAppendState(in.value, *in.reads), true
+		case in.f == "append":
+			return s.append(in.value, *in.reads), true
+		case out == nil:
+			return s, true
+		case s.unknownPrefix && s.isSuffixOf(*out):
+			return newAppendState(*out, *in.reads), true
 		}
-
-		if s.unknownPrefix && out != nil {
-			return appendState{text: *out}, strings.HasSuffix(*out, s.text)
-		}
-		return s, out == nil || *out == s.text
+		return s, s.isRead() && *out == s.text
 	},
-	Equal: func(a, b appendState) bool { return a == b || (a.isUnread && b.isUnread) },
-	Hash: func(s appendState) uint64 {
-		if s.isUnread {
-			return 0
-		}
-		return hashString(s.text)
-	},
+	Equal:     appendState.equal,
+	Hash:      func(s appendState) uint64 { return s.hash },
 	Partition: func(in appendInput) string { return in.key },
 	ReadOnly:  func(in appendInput, _ *string) bool { return in.f == "get" },
 	Feasible:  appendFeasible,
@@ -100,8 +66,22 @@ func appendFeasible(ops []linearize.Event[appendInput, string]) func(appendState
 		}
 	}
 
+	if longest == "" {
+		return nil
+	}
+
+	position, _ := slices.BinarySearch(*ops[0].Input.reads, longest)
 	return func(s appendState) bool {
-		return s.unknownPrefix || strings.HasPrefix(longest, s.text) || strings.HasPrefix(s.text, longest)
+		switch {
+		case s.unknownPrefix:
+			return true
+		case s.length <= len(longest):
+			return s.from <= position && position < s.to
+		case !s.isRead() && s.length-len(s.rest.text) < len(longest):
+			// Comparing whole values is slow, so do it only for the append that passes the end of longest.
+			return strings.HasPrefix(s.String(), longest)
+		}
+		return true
 	}
 }
 
@@ -125,10 +105,13 @@ func appendKVAdapter(entries []history.Entry, _ Initial) *adapter[appendState, a
 		},
 		initialState: func(s initialValue) (appendState, error) {
 			// observed means that the initial value is unknown until a response reveals it.
-			if s.observed || s.value == nil {
-				return appendState{unknownPrefix: s.observed}, nil
+			switch {
+			case s.observed:
+				return appendState{unknownPrefix: true}, nil
+			case s.value == nil:
+				return newAppendState("", reads), nil
 			}
-			return appendState{text: history.Text(s.value)}, nil
+			return newAppendState(history.Text(s.value), reads), nil
 		},
 	}
 }

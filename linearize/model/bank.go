@@ -17,7 +17,7 @@ type bankState struct {
 	// mayStartOverdrawn is set if nothing at all is known about the initial balances.
 	mayStartOverdrawn bool
 	// balances holds the balances or, until they are known, the net effect of the transfers so far.
-	balances sortedMap
+	balances stateMap
 }
 
 // bankInput is a transfer of amount between two accounts or, if transfer is false, a read of all balances.
@@ -54,13 +54,13 @@ func (b bank) step(s bankState, in bankInput, out *sortedMap) (bankState, bool) 
 	case s.known:
 		return s, s.balances.sameBalances(*out)
 	}
-	return bankState{known: true, balances: *out}, in.isTotal || b.allowsFirstRead(s, *out)
+	return bankState{known: true, balances: newStateMap(*out)}, in.isTotal || b.allowsFirstRead(s, *out)
 }
 
 // allowsFirstRead reports whether the first read can show balances in state s. An account that it omits is empty.
 func (b bank) allowsFirstRead(s bankState, balances sortedMap) bool {
 	fits := func(account string) bool {
-		change, _ := s.balances.get(account).(int64)
+		change := s.balances.number(account)
 		balance, isListed := balances.get(account).(int64)
 		if b.isKnown(account) {
 			start, _ := b.initial.forKey(account).value.(int64)
@@ -70,7 +70,10 @@ func (b bank) allowsFirstRead(s bankState, balances sortedMap) bool {
 		return isListed || change <= 0 || s.mayStartOverdrawn
 	}
 
-	for _, account := range slices.Concat(s.balances, balances) {
+	if slices.ContainsFunc(balances, func(account mapEntry) bool { return !fits(account.key) }) {
+		return false
+	}
+	for account := range s.balances.all() {
 		if !fits(account.key) {
 			return false
 		}
@@ -86,8 +89,9 @@ func (b bank) allowsFirstRead(s bankState, balances sortedMap) bool {
 
 // bankModel models a set of accounts. Its Step depends on their initial balances.
 var bankModel = linearize.Model[bankState, bankInput, sortedMap]{
-	Equal: func(a, b bankState) bool { return a.known == b.known && slices.Equal(a.balances, b.balances) },
-	Hash:  func(s bankState) uint64 { return s.balances.hash() },
+	Equal: func(a, b bankState) bool { return a.known == b.known && a.balances.equal(b.balances) },
+	Hash:  func(s bankState) uint64 { return s.balances.hash },
+	Size:  func(s bankState) int { return s.balances.copiedBytes() },
 	// A read with a response may reveal the initial balances, which changes the model's state. So only reads without
 	// a response count as read-only.
 	ReadOnly: func(in bankInput, out *sortedMap) bool { return !in.transfer && out == nil },
@@ -107,32 +111,28 @@ func (s bankState) String() string {
 	switch {
 	case s.known:
 		return s.balances.String()
-	case len(s.balances) == 0:
+	case s.balances.length == 0:
 		return "the initial balances"
 	}
 	return "the initial balances plus " + s.balances.String()
 }
 
-// transfer returns a copy of c with amount moved between two keys.
-func (c sortedMap) transfer(from, to string, amount int64) sortedMap {
-	return c.add(from, -amount).add(to, amount)
+// transfer returns a map like m in which amount has moved between two keys.
+func (m stateMap) transfer(from, to string, amount int64) stateMap {
+	return m.add(from, -amount).add(to, amount)
 }
 
-// add returns a copy of c with amount added to the balance of key. A missing key counts as 0.
-func (c sortedMap) add(key string, amount int64) sortedMap {
-	n, _ := c.get(key).(int64)
-	return c.with(key, n+amount)
-}
-
-// sameBalances reports whether all balances are equal. A missing account counts as 0.
-func (c sortedMap) sameBalances(d sortedMap) bool {
-	covers := func(a, b sortedMap) bool {
-		return !slices.ContainsFunc(a, func(e mapEntry) bool {
-			n, _ := b.get(e.key).(int64)
-			return n != e.value
-		})
+// sameBalances reports whether m has the balances that a read has shown. A missing account counts as 0.
+func (m stateMap) sameBalances(shown sortedMap) bool {
+	if slices.ContainsFunc(shown, func(account mapEntry) bool { return account.value != m.number(account.key) }) {
+		return false
 	}
-	return covers(c, d) && covers(d, c)
+	for account := range m.all() {
+		if account.value != int64(0) && shown.get(account.key) == nil {
+			return false
+		}
+	}
+	return true
 }
 
 // bankAdapter returns a model of bank transfers, and a parser for its operations in history files. The first read

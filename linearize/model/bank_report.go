@@ -59,10 +59,11 @@ func (b bank) explainPass(ops []bankEvent, order []int, describe func(int) strin
 		return nil
 	}
 
-	balances := ops[order[first]].Output
+	undone := newStateMap(ops[order[first]].Output)
 	for _, i := range order[:first] {
-		balances = balances.transfer(ops[i].Input.to, ops[i].Input.from, ops[i].Input.amount)
+		undone = undone.transfer(ops[i].Input.to, ops[i].Input.from, ops[i].Input.amount)
 	}
+	balances := undone.sorted()
 	if slices.ContainsFunc(balances, func(account mapEntry) bool { return !b.isKnown(account.key) }) {
 		text := "the initial balances were " + format.Shorten(balances.String()) + ", as the first read implies"
 		if first > 0 {

@@ -16,6 +16,13 @@
 //
 // To check other systems, write your own [linearize.Model], which takes about twenty lines.
 //
+// # Large states
+//
+// The checker keeps many states at once, so a step must not change the old one. Copying it would make a long history
+// take quadratic time. Instead, a queue, a map, a set, or a text shares nearly all of its memory with the state that it
+// came from, and updates its hash incrementally. A hash only ever shows that two states differ. To count as equal, they
+// must also match in all the parts that they don't share.
+//
 // # Sets that only grow
 //
 // The general algorithms try the subsets of the timed-out adds, which is hopeless for twenty. But without removes, the

@@ -186,28 +186,26 @@ func firstObserverFunc[I, O any](
 	}
 }
 
-// unknownValue is an initial value that no response has revealed yet. It lists the values that failed
-// compare-and-swaps have ruled out. The list is a string of sorted lines, so that states can be compared with ==.
-type unknownValue struct{ excluded string }
+// unknownValue is an initial value that no response has revealed yet.
+type unknownValue struct {
+	// excluded has a key for each value that a failed compare-and-swap has ruled out. It's a pointer so that the states
+	// of a register can be compared with ==.
+	excluded *stateMap
+}
 
-// encode formats v, with its type, as one line of the list of ruled-out values, u.excluded.
-func (u unknownValue) encode(v any) string { return fmt.Sprintf("%T %q\n", v, fmt.Sprint(v)) }
+// typedText formats a scalar with its type, so that different scalars have different texts.
+func typedText(v any) string { return fmt.Sprintf("%T %v", v, v) }
 
 // mayBe reports whether a register's unknown initial value can be v. It returns false if a failed compare-and-swap has
 // ruled v out.
 func (u unknownValue) mayBe(v any) bool {
-	return !slices.Contains(strings.SplitAfter(u.excluded, "\n"), u.encode(v))
+	_, isExcluded := u.excluded.get(typedText(v))
+	return !isExcluded
 }
 
-// exclude returns a copy of u that also rules out v.
+// exclude returns a value like u that also rules out v.
 func (u unknownValue) exclude(v any) unknownValue {
-	if !u.mayBe(v) {
-		return u
-	}
-
-	names := append(strings.SplitAfter(u.excluded, "\n"), u.encode(v))
-	slices.Sort(names)
-	return unknownValue{strings.Join(names, "")}
+	return unknownValue{new(u.excluded.with(typedText(v), nil))}
 }
 
 // String returns a placeholder for the unknown initial value.

@@ -11,57 +11,6 @@ import (
 	"github.com/castaway-kv/castaway/linearize/history"
 )
 
-// mapEntry is a key with its value.
-type mapEntry struct {
-	key   string
-	value any
-}
-
-// sortedMap is a small immutable map, sorted by key.
-type sortedMap []mapEntry
-
-// find returns the index at which key is, or would be inserted, and whether it is present.
-func (c sortedMap) find(key string) (int, bool) {
-	return slices.BinarySearchFunc(c, key, func(c mapEntry, key string) int { return strings.Compare(c.key, key) })
-}
-
-// get returns the value of key, or nil if key is absent.
-func (c sortedMap) get(key string) any {
-	if i, ok := c.find(key); ok {
-		return c[i].value
-	}
-	return nil
-}
-
-// with returns a copy of c in which key maps to value.
-func (c sortedMap) with(key string, value any) sortedMap {
-	i, ok := c.find(key)
-	next := slices.Clone(c)
-	if ok {
-		next[i].value = value
-		return next
-	}
-	return slices.Insert(next, i, mapEntry{key, value})
-}
-
-// String returns text such as `{a 7, b 10}`.
-func (c sortedMap) String() string {
-	items := make([]string, len(c))
-	for i, e := range c {
-		items[i] = e.key + " " + history.Text(e.value)
-	}
-	return "{" + strings.Join(items, ", ") + "}"
-}
-
-// hash returns a hash of all keys and values in c.
-func (c sortedMap) hash() uint64 {
-	var h uint64
-	for _, e := range c {
-		h = hashUint(h ^ hashString(e.key) + 3*hashValue(e.value))
-	}
-	return h
-}
-
 // microOp is one read or write of a transaction.
 type microOp struct {
 	write bool
@@ -98,9 +47,9 @@ type multiOutput []any
 // multiRegisterModel returns a model of registers that transactions read and write. A
 // transaction takes effect at one moment, and sees its own writes. The state contains the
 // keys that were written or whose initial value a response has shown.
-func multiRegisterModel(initial Initial) linearize.Model[sortedMap, multiInput, multiOutput] {
-	return linearize.Model[sortedMap, multiInput, multiOutput]{
-		Step: func(s sortedMap, in multiInput, out *multiOutput) (sortedMap, bool) {
+func multiRegisterModel(initial Initial) linearize.Model[stateMap, multiInput, multiOutput] {
+	return linearize.Model[stateMap, multiInput, multiOutput]{
+		Step: func(s stateMap, in multiInput, out *multiOutput) (stateMap, bool) {
 			reads := 0
 			for _, op := range in {
 				if op.write {
@@ -114,8 +63,8 @@ func multiRegisterModel(initial Initial) linearize.Model[sortedMap, multiInput, 
 
 				value := (*out)[reads]
 				reads++
-				if i, known := s.find(op.key); known {
-					if s[i].value != value {
+				if current, known := s.get(op.key); known {
+					if current != value {
 						return s, false
 					}
 				} else if start := initial.forKey(op.key); start.observed {
@@ -128,8 +77,9 @@ func multiRegisterModel(initial Initial) linearize.Model[sortedMap, multiInput, 
 			}
 			return s, true
 		},
-		Equal: slices.Equal[sortedMap],
-		Hash:  sortedMap.hash,
+		Equal: stateMap.equal,
+		Hash:  func(s stateMap) uint64 { return s.hash },
+		Size:  stateMap.copiedBytes,
 		ReadOnly: func(in multiInput, out *multiOutput) bool {
 			return !slices.ContainsFunc(in, func(op microOp) bool {
 				// A read that reveals an initial value adds it to the state.
@@ -161,16 +111,16 @@ func describeMulti(in multiInput, out *multiOutput) string {
 
 // multiRegisterAdapter returns a model of transactions on several registers, and a parser for its operations in
 // history files.
-func multiRegisterAdapter(entries []history.Entry, initial Initial) *adapter[sortedMap, multiInput, multiOutput] {
+func multiRegisterAdapter(entries []history.Entry, initial Initial) *adapter[stateMap, multiInput, multiOutput] {
 	m := multiRegisterModel(initial)
 	parse := parseMulti
 	if slices.ContainsFunc(entries, func(e history.Entry) bool { return e.F == "txn" && e.Key != "" }) {
 		m.Partition, parse = multiInput.group, parseGroupedTxn
 	}
 
-	return &adapter[sortedMap, multiInput, multiOutput]{
+	return &adapter[stateMap, multiInput, multiOutput]{
 		model: m, parse: parse, projections: keyProjections,
-		initialState: func(initialValue) (sortedMap, error) { return nil, nil }, // Step looks up initial values
+		initialState: func(initialValue) (stateMap, error) { return stateMap{}, nil }, // Step looks up initial values
 		markFirstObservers: func(ops []linearize.Event[multiInput, multiOutput]) {
 			first := firstObserverFunc(ops, func(op *linearize.Event[multiInput, multiOutput]) []string {
 				keys := make([]string, len(op.Input))

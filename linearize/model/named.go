@@ -322,6 +322,16 @@ func (p *prepared[S, I, O]) Porcupine() *crosscheck.Checker {
 
 // Core implements Prepared. It returns a small set of operations whose responses cause violation v.
 func (p *prepared[S, I, O]) Core(v linearize.Verdict, opts linearize.Options) linearize.Contradiction {
+	// FindModelCore tries the blamed response in every state along v.Order. For a response that lists the whole state,
+	// that would take quadratic time.
+	const maxShortResponse, maxComparisons = 64, 1 << 24
+	if len(v.Conflict) > 0 {
+		n := countElements(p.entries[v.Conflict[0]].Result)
+		if n > maxShortResponse && len(v.Order) > maxComparisons/n {
+			v.Order = nil
+		}
+	}
+
 	c := linearize.FindModelCore(p.modelForSubset(), p.ops, v, opts)
 	c.Reason = p.registerReason(c.Operations, opts)
 	return c

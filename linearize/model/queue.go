@@ -1,28 +1,12 @@
 package model
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
-	"strings"
 
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/linearize/history"
-	"github.com/castaway-kv/castaway/linearize/internal/format"
 )
-
-// listState is a queue or a stack. It has one line per element, starting with the one that is removed next.
-type listState string
-
-// draining starts the state of a queue once a drain without a response is under way. Any number of elements can then
-// vanish from its head at any time.
-const draining = "\x00"
-
-// String returns text such as `[1 2 3]`.
-func (s listState) String() string {
-	elements := strings.TrimSpace(strings.TrimPrefix(string(s), draining))
-	return "[" + format.Shorten(strings.ReplaceAll(elements, "\n", " ")) + "]"
-}
 
 // listInput is an enqueue or push of value, or a dequeue or pop, whose value is nil.
 type listInput struct {
@@ -33,24 +17,27 @@ type listInput struct {
 // listModel is the sequential specification of a queue and of a stack. Removing from an empty one returns nil.
 var listModel = linearize.Model[listState, listInput, any]{
 	Step: func(s listState, in listInput, out *any) (listState, bool) {
-		switch in.f {
-		case "enqueue":
-			return s + listState(formatElement(in.value)) + "\n", true
-		case "push":
-			return listState(formatElement(in.value)) + "\n" + s, true
-		case "drain":
-			return draining + listState(strings.TrimPrefix(string(s), draining)), true
-		}
-		if elements, ok := strings.CutPrefix(string(s), draining); ok {
-			return dequeueWhileDraining(elements, out)
+		switch {
+		case in.f == "enqueue", in.f == "push":
+			return s.insert(in.value), true
+		case in.f == "drain":
+			s.isDraining = true
+			return s, true
+		case s.isDraining:
+			return dequeueWhileDraining(s, out)
 		}
 
-		// A dequeue or pop removes the first line. That is "" if the list is empty.
-		first, rest, _ := strings.Cut(string(s), "\n")
-		return listState(rest), out == nil || formatElement(*out) == cmp.Or(first, "nil")
+		rest, removed := s.remove()
+		return rest, out == nil || *out == removed
 	},
-	Hash:      func(s listState) uint64 { return hashString(string(s)) },
-	Size:      func(s listState) int { return len(s) },
+	Equal: listState.equal,
+	Hash:  func(s listState) uint64 { return s.hash },
+	Size: func(s listState) int {
+		if s.isDraining { // a dequeue then visits every element, which takes about as long as copying 8 bytes
+			return 8 * s.length
+		}
+		return 0
+	},
 	Partition: func(in listInput) string { return in.key },
 	Describe: func(in listInput, out *any) string {
 		desc := withKey(in.f, in.key)
@@ -67,15 +54,16 @@ var listModel = linearize.Model[listState, listInput, any]{
 }
 
 // dequeueWhileDraining lets the drain take as few elements as it must for a dequeue to return out.
-func dequeueWhileDraining(elements string, out *any) (listState, bool) {
+func dequeueWhileDraining(s listState, out *any) (listState, bool) {
 	switch {
 	case out == nil:
-		return listState(draining + elements), true
+		return s, true
 	case *out == nil:
-		return draining, true
+		empty := emptyList(false)
+		empty.isDraining = true
+		return empty, true
 	}
-	_, rest, found := strings.Cut("\n"+elements, "\n"+formatElement(*out)+"\n")
-	return listState(draining + rest), found
+	return s.after(*out)
 }
 
 // listAdapter returns a constructor of the model and the entry parser for queues, if insert is "enqueue", or for
@@ -103,8 +91,9 @@ func listAdapter(insert string) func([]history.Entry, Initial) *adapter[listStat
 			return s, errNotObservable
 		}
 		elements, err := initial.list()
+		s = emptyList(insert == "push")
 		for _, v := range elements {
-			s, _ = listModel.Step(s, listInput{f: insert, value: v}, nil)
+			s = s.insert(v)
 		}
 		return s, err
 	}

@@ -352,17 +352,19 @@ func TestInitialOfKeys(t *testing.T) {
 	}
 }
 
-// Copying a large state costs more than one step.
+// A step whose cost grows with the state counts as several. That applies to a dequeue during an unanswered drain.
 func TestLargeStatesUseUpTheBudget(t *testing.T) {
 	m, _ := model.Find("queue")
-	for size, want := range map[int]linearize.Result{1: linearize.Linearizable, 4096: linearize.Undecided} {
-		enqueue := "enqueue " + strings.Repeat("x", size) + " => ok\n"
-		p, err := m.Prepare(parseEntries(t, strings.Repeat(enqueue, 20)), model.Options{})
+	for size, want := range map[int]linearize.Result{1: linearize.Linearizable, 100_000: linearize.Undecided} {
+		initial, _ := model.ParseInitial([]string{"[" + strings.Repeat("1 ", size) + "2]"})
+		h := sequential([]history.Entry{{F: "drain"}, {F: "dequeue", Result: int64(2)}, {F: "dequeue"}})
+		h[0].Outcome = linearize.Unknown
+		p, err := m.Prepare(h, model.Options{Initial: initial})
 		if err != nil {
 			t.Fatal(err)
 		}
 		if v := p.Check(linearize.Options{Steps: 100}); v.Result != want {
-			t.Errorf("elements of %d bytes: %v, want %v", size, v, want)
+			t.Errorf("%d elements: %v, want %v", size, v, want)
 		}
 	}
 }

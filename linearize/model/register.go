@@ -51,6 +51,13 @@ var registerModel = linearize.Model[any, *registerInput, registerOutput]{
 		}
 		return s, out == nil || s == out.value
 	},
+	Equal: func(a, b any) bool {
+		if u, ok := a.(unknownValue); ok {
+			v, ok := b.(unknownValue)
+			return ok && u.excluded.equal(*v.excluded)
+		}
+		return a == b
+	},
 	Hash:      hashValue,
 	Partition: func(in *registerInput) string { return in.key },
 	ReadOnly: func(in *registerInput, out *registerOutput) bool {
@@ -134,7 +141,7 @@ func registerAdapter([]history.Entry, Initial) *adapter[any, *registerInput, reg
 		initialState: func(s initialValue) (any, error) {
 			if s.observed {
 				// With --initial observed, the responses reveal the value.
-				return unknownValue{}, nil
+				return unknownValue{new(stateMap)}, nil
 			}
 			return toScalar(s.value), nil
 		},

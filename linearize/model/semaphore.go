@@ -1,10 +1,10 @@
 package model
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/linearize/history"
@@ -15,7 +15,7 @@ type semaphoreState struct {
 	free int64
 	// held lists the possible distributions of the other permits, in a canonical order. There is only one until
 	// anyOwner releases a permit.
-	held []sortedMap
+	held []stateMap
 }
 
 // String returns text such as `1 free`.
@@ -33,23 +33,23 @@ func (s semaphoreState) step(in lockInput, _ *int64) (semaphoreState, bool) {
 
 	next := semaphoreState{free: s.free - n}
 	for _, held := range s.held {
-		own, _ := held.get(in.owner).(int64)
-		if in.acquire || (own >= in.permits && in.owner != anyOwner) {
+		switch {
+		case in.acquire, in.owner != anyOwner && held.number(in.owner) >= in.permits:
 			next.held = append(next.held, held.add(in.owner, n))
-			continue
-		}
-
-		// If either the releaser or the holder is unknown, they may be the same client.
-		for _, holder := range held {
-			if (in.owner == anyOwner || holder.key == anyOwner) && holder.value.(int64) >= in.permits {
-				next.held = append(next.held, held.add(holder.key, n))
+		case in.owner == anyOwner: // the releaser may be any of the holders
+			for holder := range held.all() {
+				if holder.value.(int64) >= in.permits {
+					next.held = append(next.held, held.add(holder.key, n))
+				}
 			}
+		case held.number(anyOwner) >= in.permits: // the unknown holder may be the releaser
+			next.held = append(next.held, held.add(anyOwner, n))
 		}
 	}
 
 	if len(next.held) > 1 {
-		slices.SortFunc(next.held, func(a, b sortedMap) int { return strings.Compare(a.String(), b.String()) })
-		next.held = slices.CompactFunc(next.held, slices.Equal)
+		slices.SortFunc(next.held, func(a, b stateMap) int { return cmp.Compare(a.hash, b.hash) })
+		next.held = slices.CompactFunc(next.held, stateMap.equal)
 	}
 	return next, len(next.held) > 0
 }
@@ -58,9 +58,10 @@ func (s semaphoreState) step(in lockInput, _ *int64) (semaphoreState, bool) {
 var semaphoreModel = linearize.Model[semaphoreState, lockInput, int64]{
 	Step: semaphoreState.step,
 	Equal: func(a, b semaphoreState) bool {
-		return a.free == b.free && slices.EqualFunc(a.held, b.held, slices.Equal)
+		return a.free == b.free && slices.EqualFunc(a.held, b.held, stateMap.equal)
 	},
-	Hash:      func(s semaphoreState) uint64 { return s.held[0].hash() },
+	Hash:      func(s semaphoreState) uint64 { return s.held[0].hash },
+	Size:      func(s semaphoreState) int { return s.held[0].copiedBytes() },
 	Partition: lockInput.partition,
 	Describe:  lockInput.describe,
 }
@@ -100,5 +101,5 @@ func initialPermits(s initialValue) (semaphoreState, error) {
 	if !ok || n < 0 {
 		return semaphoreState{}, errors.New("give the number of permits, such as --initial 2")
 	}
-	return semaphoreState{free: n, held: []sortedMap{nil}}, nil
+	return semaphoreState{free: n, held: []stateMap{{}}}, nil
 }

@@ -2,14 +2,13 @@ package model
 
 import (
 	"fmt"
-	"math/big"
 	"strings"
 
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/linearize/history"
 )
 
-// setElements numbers the elements in a history, so that a set is an integer with one bit per element.
+// setElements numbers the elements in a history, so that a set needs only one bit per element.
 type setElements struct {
 	values  []any
 	numbers map[any]int
@@ -25,55 +24,87 @@ func (e *setElements) number(v any) int {
 	return e.numbers[v]
 }
 
+// elementSet is an immutable set of element numbers. The zero elementSet is empty.
+type elementSet struct {
+	*bitSet
+	size int
+	// hash is the sum of the elements' hashes.
+	hash uint64
+}
+
+// with returns a set like s that contains element n if isPresent is set, and otherwise doesn't.
+func (s elementSet) with(n int, isPresent bool) elementSet {
+	switch {
+	case s.has(n) == isPresent:
+		return s
+	case isPresent:
+		return elementSet{s.bitSet.with(n, true), s.size + 1, s.hash + hashUint(uint64(n))}
+	}
+	return elementSet{s.bitSet.with(n, false), s.size - 1, s.hash - hashUint(uint64(n))}
+}
+
+// equal reports whether two sets have the same elements.
+func (s elementSet) equal(t elementSet) bool { return s.hash == t.hash && s.bitSet.equal(t.bitSet) }
+
 // toSet returns the set of the elements in list, which must be distinct.
-func (e *setElements) toSet(list []any) (*big.Int, error) {
-	set := new(big.Int)
+func (e *setElements) toSet(list []any) (set elementSet, err error) {
 	for _, v := range list {
 		n := e.number(v)
-		if set.Bit(n) == 1 {
-			return nil, fmt.Errorf("a set holds %s once, found it twice: %s", history.Text(v), history.Text(list))
+		if set.has(n) {
+			return set, fmt.Errorf("a set holds %s once, found it twice: %s", history.Text(v), history.Text(list))
 		}
-		set.SetBit(set, n, 1)
+		set = elementSet{set.addInPlace(n), set.size + 1, set.hash + hashUint(uint64(n))}
 	}
 	return set, nil
 }
 
 // format lists up to 20 elements of set.
-func (e *setElements) format(set *big.Int) string {
+func (e *setElements) format(set elementSet) string {
 	const maxListed = 20
 	var texts []string
-	for n := range set.BitLen() {
-		if set.Bit(n) == 1 {
-			texts = append(texts, history.Text(e.values[n]))
-		}
+	for _, n := range set.without(nil)[:min(set.size, maxListed)] {
+		texts = append(texts, history.Text(e.values[n]))
 	}
 
-	if len(texts) > maxListed {
-		return fmt.Sprintf("%d elements: %s …", len(texts), strings.Join(texts[:maxListed], " "))
+	if set.size > maxListed {
+		return fmt.Sprintf("%d elements: %s …", set.size, strings.Join(texts, " "))
 	}
 	return "{" + strings.Join(texts, " ") + "}"
 }
 
 // setState is the state of a set.
 type setState struct {
-	present *big.Int
-	// unknown holds the elements that may or may not be in the set. If the initial elements are not given, it starts
-	// as −1, which has all bits set. Otherwise it is 0.
-	unknown  *big.Int
-	elements *setElements
+	present elementSet
+	// isPartial is set if the initial elements aren't given and no read has shown them yet. Any element that is neither
+	// present nor absent might then be in the set. Otherwise, absent is empty.
+	isPartial bool
+	absent    *bitSet
+	elements  *setElements
 }
 
 // String lists the elements.
 func (s setState) String() string {
-	if s.unknown.Sign() != 0 {
+	if s.isPartial {
 		return s.elements.format(s.present) + " and perhaps more"
 	}
 	return s.elements.format(s.present)
 }
 
-// with returns a copy of s in which element n is known to be present, if bit is 1, or absent, if it is 0.
-func (s setState) with(n int, bit uint) setState {
-	return setState{new(big.Int).SetBit(s.present, n, bit), new(big.Int).SetBit(s.unknown, n, 0), s.elements}
+// with returns a state like s in which element n is known to be present or absent.
+func (s setState) with(n int, isPresent bool) setState {
+	s.present = s.present.with(n, isPresent)
+	if s.isPartial {
+		s.absent = s.absent.with(n, !isPresent)
+	}
+	return s
+}
+
+// allows reports whether a response can show element n as present or absent.
+func (s setState) allows(n int, isPresent bool) bool {
+	if s.isPartial && isPresent {
+		return !s.absent.has(n)
+	}
+	return s.present.has(n) == isPresent
 }
 
 // setInput is a read of a set, or an add, remove or contains of one element.
@@ -82,29 +113,30 @@ type setInput struct {
 	element int
 }
 
-// setOutput is the result of a set operation: all elements for "read", or the element's bit for "contains".
+// setOutput is the result of a set operation: all elements for "read", or a boolean for "contains".
 type setOutput struct {
-	all *big.Int
-	bit uint
+	all       elementSet
+	isPresent bool
 }
 
 // step is the sequential specification of a set.
 func (s setState) step(in setInput, out *setOutput) (setState, bool) {
 	switch {
 	case in.f == "add":
-		return s.with(in.element, 1), true
+		return s.with(in.element, true), true
 	case in.f == "remove":
-		return s.with(in.element, 0), true
+		return s.with(in.element, false), true
 	case out == nil:
 		return s, true
 	case in.f == "contains":
-		// Either result is valid for an element whose presence is still unknown.
-		return s.with(in.element, out.bit), s.unknown.Bit(in.element) == 1 || s.present.Bit(in.element) == out.bit
+		return s.with(in.element, out.isPresent), s.allows(in.element, out.isPresent)
+	case !s.isPartial:
+		return s, s.present.equal(out.all)
 	}
 
-	// A read must agree on all elements whose presence is known, and reveals the others.
-	known := new(big.Int).AndNot(out.all, s.unknown)
-	return setState{out.all, new(big.Int), s.elements}, known.Cmp(s.present) == 0
+	// The first read must agree on all elements whose presence is known, and reveals the others.
+	agrees := out.all.includes(s.present.bitSet) && out.all.isDisjoint(s.absent)
+	return setState{present: out.all, elements: s.elements}, agrees
 }
 
 // setAdapter returns a model of sets, and a parser for its operations in history files.
@@ -114,10 +146,9 @@ func setAdapter([]history.Entry, Initial) *adapter[setState, setInput, setOutput
 		model: linearize.Model[setState, setInput, setOutput]{
 			Step: setState.step,
 			Equal: func(a, b setState) bool {
-				return a.present.Cmp(b.present) == 0 && a.unknown.Cmp(b.unknown) == 0
+				return a.present.equal(b.present) && a.isPartial == b.isPartial && a.absent.equal(b.absent)
 			},
-			Hash:      func(s setState) uint64 { return hashString(string(s.present.Bytes())) },
-			Size:      func(s setState) int { return (s.present.BitLen() + s.unknown.BitLen()) / 8 },
+			Hash:      func(s setState) uint64 { return s.present.hash },
 			Partition: func(in setInput) string { return in.key },
 			ReadOnly:  func(in setInput, _ *setOutput) bool { return in.f == "read" || in.f == "contains" },
 			Solve:     solveSet,
@@ -132,11 +163,7 @@ func setAdapter([]history.Entry, Initial) *adapter[setState, setInput, setOutput
 				return setState{}, err
 			}
 
-			s := setState{unknown: new(big.Int), elements: elements}
-			if initial.observed {
-				// −1 has all bits set: any element may be present, until the responses show otherwise.
-				s.unknown.SetInt64(-1)
-			}
+			s := setState{isPartial: initial.observed, elements: elements}
 			s.present, err = elements.toSet(list)
 			return s, err
 		},
@@ -150,7 +177,7 @@ func (e *setElements) projections([]linearize.Event[setInput, setOutput]) (list 
 			if op.Input.f == "read" && op.Outcome == linearize.Completed {
 				op.Input.f = "contains"
 				op.Input.element = n
-				op.Output.bit = op.Output.all.Bit(n)
+				op.Output.isPresent = op.Output.all.has(n)
 			}
 			return op.Input.element == n
 		}
@@ -161,11 +188,11 @@ func (e *setElements) projections([]linearize.Event[setInput, setOutput]) (list 
 
 // formatMismatch says what is wrong about element n in the response of op, a read or contains.
 func (e *setElements) formatMismatch(n int, op *linearize.Event[setInput, setOutput]) string {
-	bit := op.Output.bit
-	if op.Input.f == "read" {
-		bit = op.Output.all.Bit(n)
+	problem := "missing"
+	if op.Output.isPresent || op.Output.all.has(n) {
+		problem = "unexpected"
 	}
-	return fmt.Sprintf("the element %s is %s", history.Text(e.values[n]), [...]string{"missing", "unexpected"}[bit])
+	return fmt.Sprintf("the element %s is %s", history.Text(e.values[n]), problem)
 }
 
 // describe formats an operation with its result. out is nil if there was no response.
@@ -179,7 +206,7 @@ func (e *setElements) describe(in setInput, out *setOutput) string {
 	case in.f == "read" && out != nil:
 		return desc + ": " + e.format(out.all)
 	case in.f == "contains" && out != nil:
-		return fmt.Sprintf("%s: %t", desc, out.bit == 1)
+		return fmt.Sprintf("%s: %t", desc, out.isPresent)
 	}
 	return withOutcome(desc, out != nil)
 }
@@ -210,7 +237,7 @@ func (e *setElements) parse(entry *history.Entry) (in setInput, out setOutput, e
 	case in.f != "contains":
 		err = expectAck(entry)
 	case entry.Result == true:
-		out.bit = 1
+		out.isPresent = true
 	case entry.Result != false && entry.Outcome == linearize.Completed:
 		err = fmt.Errorf("contains must return true or false, found %s", history.Text(entry.Result))
 	}

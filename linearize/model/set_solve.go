@@ -2,8 +2,6 @@ package model
 
 import (
 	"cmp"
-	"math/big"
-	"math/bits"
 	"slices"
 
 	"github.com/castaway-kv/castaway/linearize"
@@ -20,33 +18,30 @@ type setSolver struct {
 	// lastRead is the last read that has been placed, or noOp. It returned present, and took effect at the call of
 	// the operation now.
 	lastRead, now int
-	present       *big.Int
+	present       *bitSet
 	effects       []effect
 }
 
 // solveSet implements Model.Solve.
 func solveSet(start setState, ops []linearize.Event[setInput, setOutput], _ func() bool) linearize.Solution {
-	s := &setSolver{ops: ops, start: start, byElement: map[int][]int{}, lastRead: noOp, present: start.present}
+	s := &setSolver{ops: ops, start: start, byElement: map[int][]int{}, lastRead: noOp, present: start.present.bitSet}
 	var reads []int
-	sizes := make([]int, len(ops))
-	mentioned := new(big.Int)
+	var mentioned *bitSet
 	for i, op := range ops {
 		switch {
-		case op.Input.f == "remove", start.unknown.Sign() != 0:
+		case op.Input.f == "remove", start.isPartial:
 			return linearize.Solution{}
 		case op.Input.f == "read":
 			reads = append(reads, i)
-			for _, word := range op.Output.all.Bits() {
-				sizes[i] += bits.OnesCount(uint(word))
-			}
 		default:
 			s.byElement[op.Input.element] = append(s.byElement[op.Input.element], i)
-			mentioned.SetBit(mentioned, op.Input.element, 1)
+			mentioned = mentioned.addInPlace(op.Input.element)
 		}
 	}
-	slices.SortStableFunc(reads, func(a, b int) int { return cmp.Compare(sizes[a], sizes[b]) })
+	size := func(read int) int { return ops[read].Output.all.size }
+	slices.SortStableFunc(reads, func(a, b int) int { return cmp.Compare(size(a), size(b)) })
 
-	for _, e := range difference(start.present, new(big.Int)) {
+	for _, e := range start.present.without(nil) {
 		for _, i := range s.byElement[e] {
 			if s.denies(i) {
 				return *s.wrongAbout(e, i)
@@ -59,7 +54,7 @@ func solveSet(start setState, ops []linearize.Event[setInput, setOutput], _ func
 			return *v
 		}
 	}
-	for _, e := range difference(mentioned, s.present) {
+	for _, e := range mentioned.without(s.present) {
 		if _, v := s.placeElement(e); v != nil {
 			return *v
 		}
@@ -70,9 +65,9 @@ func solveSet(start setState, ops []linearize.Event[setInput, setOutput], _ func
 // placeRead places read i after the previous one, with the adds of its new elements in between. It returns a
 // violation if that is impossible.
 func (s *setSolver) placeRead(i int) *linearize.Solution {
-	all := s.ops[i].Output.all
-	lost := difference(s.present, all)
-	gained := difference(all, s.present)
+	all := s.ops[i].Output.all.bitSet
+	lost := s.present.without(all)
+	gained := all.without(s.present)
 	for _, e := range gained {
 		if add := s.firstAdd(e); add == noOp || s.ops[add].Call > s.ops[i].Return {
 			return s.wrongAbout(e, i)
@@ -102,7 +97,7 @@ func (s *setSolver) placeRead(i int) *linearize.Solution {
 		if s.ops[now].Input.f != "read" {
 			return s.wrongAbout(s.ops[now].Input.element, i, now)
 		}
-		return s.wrongAbout(difference(all, s.ops[now].Output.all)[0], now, i)
+		return s.wrongAbout(all.without(s.ops[now].Output.all.bitSet)[0], now, i)
 	}
 	s.lastRead = i
 	s.now = now
@@ -157,7 +152,7 @@ func (s *setSolver) firstAdd(e int) int {
 
 // denies reports whether operation i is a contains that returned false.
 func (s *setSolver) denies(i int) bool {
-	return s.ops[i].Input.f == "contains" && s.ops[i].Output.bit == 0
+	return s.ops[i].Input.f == "contains" && !s.ops[i].Output.isPresent
 }
 
 // wrongAbout returns the violation in which the first operation of conflict contradicts the others about element e.
@@ -168,13 +163,3 @@ func (s *setSolver) wrongAbout(e int, conflict ...int) *linearize.Solution {
 
 // name formats element e.
 func (s *setSolver) name(e int) string { return history.Text(s.start.elements.values[e]) }
-
-// difference lists the elements of a that b lacks.
-func difference(a, b *big.Int) (elements []int) {
-	for n, word := range new(big.Int).AndNot(a, b).Bits() {
-		for ; word != 0; word &= word - 1 {
-			elements = append(elements, n*bits.UintSize+bits.TrailingZeros(uint(word)))
-		}
-	}
-	return elements
-}

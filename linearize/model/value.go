@@ -56,6 +56,13 @@ func formatElement(v any) string {
 	}
 }
 
+// countElements returns the length of v if it's a list or a map, and otherwise 0.
+func countElements(v any) int {
+	list, _ := v.([]any)
+	fields, _ := v.(map[string]any)
+	return len(list) + len(fields)
+}
+
 // readResult returns the result of the read e. It fails if e has an argument, unless the argument just repeats the
 // result, as in the histories of the Knossos checker.
 func readResult(e *history.Entry) (any, error) {

@@ -9,15 +9,15 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 )
 
-// maxBytes limits the length of a single request, response or value in a verdict's message.
-const maxBytes = 100
+// MaxBytes limits the length of a single request, response or value in a verdict's message.
+const MaxBytes = 100
 
-// Shorten truncates s to maxBytes plus an ellipsis, so that long keys and values do not flood a message.
+// Shorten truncates s to MaxBytes plus an ellipsis, so that long keys and values do not flood a message.
 func Shorten(s string) string {
-	if len(s) <= maxBytes {
+	if len(s) <= MaxBytes {
 		return s
 	}
-	return strings.ToValidUTF8(s[:maxBytes], "") + "…"
+	return strings.ToValidUTF8(s[:MaxBytes], "") + "…"
 }
 
 // Client returns name(client), or the client's number if name is nil.
