@@ -21,11 +21,16 @@ type DiskContents struct {
 	Log [][]byte
 	// Scanned replaces Log if the host has passed the segments to wal.Scan itself.
 	Scanned []wal.Segment
+	// Recovered replaces both if the host has recovered the log itself.
+	Recovered *wal.Recovery
 	// Snapshot opens the file of a snapshot. It may be nil if there are no snapshots.
 	Snapshot func(raft.Snapshot) (io.Reader, error)
 }
 
 func (c DiskContents) recoverLog(rules wal.Rules) (*wal.Recovery, error) {
+	if c.Recovered != nil {
+		return new(*c.Recovered), nil
+	}
 	if c.Scanned != nil {
 		return wal.RecoverScanned(c.Scanned, rules)
 	}

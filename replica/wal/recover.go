@@ -224,10 +224,15 @@ func (c *chain) recoverIntact(segments []Segment, rules Rules) (*Recovery, error
 		return nil, err
 	}
 
-	r.Writer = Writer{
+	r.Writer = c.writer()
+	return r, nil
+}
+
+// writer returns a Writer that continues after the last replayed record.
+func (c *chain) writer() Writer {
+	return Writer{
 		number: c.last.number, crc: c.last.crc, hasBase: true, synced: c.last.number, state: c.last.memberState,
 	}
-	return r, nil
 }
 
 // recoverAfterLoss completes the recovery of a log that has provably lost records. The member's state comes from the
