@@ -79,7 +79,7 @@ var historyFields = map[string]string{
 	"host":    "replica offlineCore timer wakeAt logSyncs syncEnd diskFault",
 	"client":  "op lastOp timer",
 	"Network": "lastID",
-	"Storage": "hadFault segment",
+	"Storage": "hadFault segment lastReplay",
 	"file":    "name present durable cache medium synced expected",
 	"Clock":   "reading latest",
 }

@@ -3,6 +3,7 @@ package raftsim
 import (
 	"bytes"
 	"errors"
+	"slices"
 	"strings"
 
 	"github.com/castaway-kv/castaway/raft"
@@ -13,13 +14,14 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/replica"
+	"github.com/castaway-kv/castaway/replica/wal"
 )
 
 // persist writes the WAL records and snapshots in e, the output of h's replica, to h's disk, and starts the fsyncs.
 func (w *World) persist(h *host, e *replica.Effects) {
 	s := &h.storage
 	if len(e.Write) > 0 {
-		n, err := s.AppendLog(e.Write)
+		n, err := s.AppendLog(e.Write, largeEntries(h.replica.Node(), e)...)
 		if err != nil {
 			w.diskFailed(h, err)
 			return
@@ -47,6 +49,21 @@ func (w *World) persist(h *host, e *replica.Effects) {
 	if e.Save != nil {
 		w.saveSnapshot(h, e.Save)
 	}
+}
+
+// largeEntries returns the data of the entries that e appends to the log of n, if it spans several sectors.
+func largeEntries(n replica.Core, e *replica.Effects) (list []string) {
+	const minBytes = 4 * disk.SectorSize
+	if !slices.ContainsFunc(e.Write, func(r wal.Encoded) bool { return len(r.Data) >= minBytes }) {
+		return nil
+	}
+
+	for i := e.Appended; i > 0 && i <= n.Last().Index; i++ {
+		if entry, _ := n.Entry(i); len(entry.Data) >= minBytes {
+			list = append(list, entry.Data)
+		}
+	}
+	return list
 }
 
 // scheduleSyncEnd schedules x, the completion of an fsync on h's disk, after a random latency, which it returns.

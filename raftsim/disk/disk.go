@@ -238,6 +238,26 @@ func (d *Disk) Read(name string) ([]byte, error) {
 	return data, err
 }
 
+// AppendedSince compares the files whose names begin with prefix with those of earlier, a clone of d. It returns the
+// bytes that have been appended to the last of them, or false if anything else has changed or a sector is unreadable.
+func (d *Disk) AppendedSince(earlier *Disk, prefix string) (appended []byte, ok bool) {
+	names := d.List(prefix)
+	if !slices.Equal(names, earlier.List(prefix)) {
+		return nil, false
+	}
+
+	for _, name := range names {
+		f := d.visibleFile(name)
+		if len(appended) > 0 || len(f.unreadable) > 0 {
+			return nil, false
+		}
+		if appended, ok = f.cache.since(&earlier.visibleFile(name).cache); !ok {
+			return nil, false
+		}
+	}
+	return appended, true
+}
+
 // ReadPart returns n bytes of the named file, starting at offset. It returns false if the file is missing or too
 // short, or has an unreadable sector anywhere.
 func (d *Disk) ReadPart(name string, offset, n int) (string, bool) {

@@ -74,6 +74,24 @@ func (m *image) bytes() []byte {
 	return data
 }
 
+// since returns the bytes that follow the contents of earlier, or false if m doesn't start with them.
+func (m *image) since(earlier *image) ([]byte, bool) {
+	// Comparing whole sectors is fast because unchanged ones share their memory.
+	whole := int(earlier.size / SectorSize)
+	for i := range whole {
+		if m.at(i) != earlier.at(i) {
+			return nil, false
+		}
+	}
+
+	rest, ok := strings.CutPrefix(m.at(whole), earlier.at(whole))
+	data := []byte(rest)
+	for i := whole + 1; i < m.sectors.Len(); i++ {
+		data = append(data, m.at(i)...)
+	}
+	return data, ok
+}
+
 func (m *image) clone() image { return image{m.sectors.Clone(), m.size} }
 
 // padSector extends contents with zero bytes to SectorSize.

@@ -123,8 +123,8 @@ func (s *Scenario) addClients(names []string, client raftsim.Client) error {
 	return nil
 }
 
-// checkValueSizes returns an error if large values are likely to exhaust the memory. A run keeps each value about ten
-// times: in the history, and in the members' logs, stores and snapshots.
+// checkValueSizes returns an error if large values are likely to exhaust the memory. A run keeps each value in the
+// history and in the log. Every snapshot and every restarted member adds another copy.
 func (s *Scenario) checkValueSizes() error {
 	const (
 		maxTotal = 256 << 20

@@ -18,15 +18,19 @@ import (
 // StoreIsConsistent is the property that Check checks.
 const StoreIsConsistent linearize.PropertyName = "StoreIsConsistent"
 
-// maxRequests is how many of a run's first requests are replayed.
-const maxRequests = 300
+// The replay covers the first maxRequests of a run, or fewer once they add up to maxRequestBytes, because it keeps
+// several copies of the store.
+const maxRequests, maxRequestBytes = 300, 4 << 20
 
 // Check audits the finished run w. It returns the violated property, or nil.
 func Check(w *raftsim.World) *linearize.Property {
 	var requests []kv.Request
-	for i := range min(w.Record().NumOps(), maxRequests) {
-		if _, isAuth := w.Record().Op(i).Request.(kv.AuthRequest); !isAuth { // the replay has no callers
-			requests = append(requests, w.Record().Op(i).Request)
+	var encoded []byte
+	for i := 0; i < min(w.Record().NumOps(), maxRequests) && len(encoded) < maxRequestBytes; i++ {
+		r := w.Record().Op(i).Request
+		if _, isAuth := r.(kv.AuthRequest); !isAuth { // the replay has no callers
+			requests = append(requests, r)
+			encoded = kv.AppendRequest(encoded, r)
 		}
 	}
 

@@ -24,7 +24,7 @@ var ErrWrongRecovery = errors.New("its recovery contradicts its disk")
 // Open recovers a replica from the disk. It returns an error that wraps ErrWrongRecovery if the result is wrong, unless
 // config has another core, or turns the invariants off, as an injected bug does.
 func (s *Storage) Open(config replica.Config) (*replica.Replica, replica.OpenReport, error) {
-	contents, err := s.Contents()
+	contents, examined, err := s.replayLog(config)
 	if err != nil {
 		return nil, replica.OpenReport{}, err
 	}
@@ -42,7 +42,7 @@ func (s *Storage) Open(config replica.Config) (*replica.Replica, replica.OpenRep
 		return r, report, err
 	}
 
-	e := examine(contents.Log)
+	e := examined.conclude()
 	canStart := e.replayed.Number > 0 || (config.FirstStart && !e.provesLoss)
 	var problem string
 	switch {
@@ -68,7 +68,7 @@ func (s *Storage) Open(config replica.Config) (*replica.Replica, replica.OpenRep
 // ShowsLoss reports whether the WAL is unreadable, or proves that synced records are missing.
 func (s *Storage) ShowsLoss() bool {
 	contents, err := s.Contents()
-	return err != nil || examine(contents.Log).provesLoss
+	return err != nil || examine(contents.Log).conclude().provesLoss
 }
 
 // header is the beginning of a WAL record. The fields from Incarnation to Lost describe the member after the record.
@@ -113,38 +113,49 @@ type evidence struct {
 	// newest is the record with the highest number, except for those in a torn tail.
 	newest      header
 	incarnation raft.Incarnation
+	// base is the number of the newest checkpoint, and synced the highest number that any record shows to be synced.
+	base, synced uint64
 }
 
+// examine collects the evidence in a whole WAL.
 func examine(segments [][]byte) (e evidence) {
-	var base, synced uint64
 	for i, data := range segments {
-		for at := 0; at < len(data); {
-			h, size := parseRecord(data[at:])
-			at += max(size, 1)
-			e.isTorn = true
-			if size == 0 {
-				continue
-			}
-
-			if h.Kind == kindBase {
-				base = max(base, h.Number)
-			}
-			isSuccessor := base > 0 && h.Number == e.replayed.Number+1 && h.Previous == e.replayed.CRC
-			if isSuccessor || (h.Kind == kindBase && h.Number == base) {
-				e.replayed = h
-				e.end = wal.LogEnd{Segment: i, Size: int64(at)}
-				e.isTorn = false
-			}
-
-			if h.Number > e.newest.Number {
-				e.newest = h
-			}
-			synced = max(synced, h.Synced)
-			e.incarnation = max(e.incarnation, h.Incarnation)
-		}
+		e.read(wal.LogEnd{Segment: i}, data)
 	}
+	return e
+}
 
-	if e.provesLoss = synced > e.replayed.Number; e.provesLoss {
+// read adds the evidence in data, which begins at start.
+func (e *evidence) read(start wal.LogEnd, data []byte) {
+	for at := 0; at < len(data); {
+		h, size := parseRecord(data[at:])
+		at += max(size, 1)
+		e.isTorn = true
+		if size == 0 {
+			continue
+		}
+
+		if h.Kind == kindBase {
+			e.base = max(e.base, h.Number)
+		}
+		isSuccessor := e.base > 0 && h.Number == e.replayed.Number+1 && h.Previous == e.replayed.CRC
+		if isSuccessor || (h.Kind == kindBase && h.Number == e.base) {
+			e.replayed = h
+			e.end = wal.LogEnd{Segment: start.Segment, Size: start.Size + int64(at)}
+			e.isTorn = false
+		}
+
+		if h.Number > e.newest.Number {
+			e.newest = h
+		}
+		e.synced = max(e.synced, h.Synced)
+		e.incarnation = max(e.incarnation, h.Incarnation)
+	}
+}
+
+// conclude returns the evidence once all records have been read, which decides between a loss and a torn tail.
+func (e evidence) conclude() evidence {
+	if e.provesLoss = e.synced > e.replayed.Number; e.provesLoss {
 		e.isTorn = false
 	} else {
 		e.newest = e.replayed

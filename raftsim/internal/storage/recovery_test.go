@@ -78,7 +78,7 @@ func TestWrongRecoveryIsContradicted(t *testing.T) {
 			}
 
 			contents, _ := test.disk.Contents()
-			e := examine(contents.Log)
+			e := examine(contents.Log).conclude()
 			state := member.Node().State()
 			test.forget(&state, &report)
 			if got := e.contradict(state, &report); !strings.Contains(got, test.want) {

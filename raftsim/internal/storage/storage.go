@@ -1,6 +1,8 @@
 package storage
 
 import (
+	"bytes"
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -20,6 +22,8 @@ type Storage struct {
 	// Read-only copies of the disk, for the fault that rolls a member back to an old backup: savedCopy is the backup,
 	// and beforeRevert is the state just before the rollback, kept so that the rollback can be undone.
 	savedCopy, beforeRevert *disk.Disk
+	// lastReplay is the last reading of the WAL that found no damage, or nil.
+	lastReplay *replay
 }
 
 // MarkFault records that the disk has had a fault that can lose data.
@@ -90,12 +94,28 @@ func (s *Storage) OpenLog(torn bool, validEnd wal.LogEnd) {
 
 // AppendLog appends records to the WAL without syncing, and returns the number of bytes written. Each full-state
 // (Base) record starts a new segment.
-func (s *Storage) AppendLog(records []wal.Encoded) (n int, err error) {
+//
+// shared lists large strings that the records probably contain, in order. The disk refers to these instead of copying
+// them, so that all members keep a large entry in the same memory.
+func (s *Storage) AppendLog(records []wal.Encoded, shared ...string) (n int, err error) {
 	for _, r := range records {
 		if r.Base || s.segment == "" {
 			s.segment = segmentName(r.Number)
 		}
-		if err := s.Append(s.segment, r.Data); err != nil {
+
+		rest := r.Data
+		for len(shared) > 0 {
+			before, after, found := bytes.Cut(rest, []byte(shared[0]))
+			if !found {
+				break
+			}
+			if err := cmp.Or(s.Append(s.segment, before), s.AppendString(s.segment, shared[0])); err != nil {
+				return n, err
+			}
+			rest, shared = after, shared[1:]
+		}
+
+		if err := s.Append(s.segment, rest); err != nil {
 			return n, err
 		}
 		n += len(r.Data)

@@ -2,6 +2,8 @@ package storage
 
 import (
 	"fmt"
+	"reflect"
+	"strings"
 	"testing"
 
 	"github.com/castaway-kv/castaway/replica/wal"
@@ -46,4 +48,23 @@ func TestRevertAndUndo(t *testing.T) {
 	}
 	s.UndoLoss()
 	expectSegments(t, &s, "[ab]")
+}
+
+// Sharing strings with the caller changes neither the bytes of the WAL nor where a full disk cuts them off.
+func TestSharedStringsLeaveTheLogUnchanged(t *testing.T) {
+	a, b := strings.Repeat("a", 3000), strings.Repeat("b", 3000)
+	list := []wal.Encoded{{Number: 1, Data: []byte("first")}, {Number: 2, Data: []byte("<" + a + "|" + b + ">")}}
+	for _, limit := range []int64{0, 6, 1000, 3006, 5000} {
+		var plain, sharing Storage
+		plain.SetLimit(limit)
+		sharing.SetLimit(limit)
+		wantN, wantErr := plain.AppendLog(list)
+		n, err := sharing.AppendLog(list, a, b, "missing")
+
+		want, _ := plain.Contents()
+		got, _ := sharing.Contents()
+		if n != wantN || (err == nil) != (wantErr == nil) || !reflect.DeepEqual(got, want) {
+			t.Errorf("limit %d: wrote %d bytes with error %v: %q", limit, n, err, got.Log)
+		}
+	}
 }
