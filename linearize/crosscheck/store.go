@@ -200,7 +200,7 @@ func (m *storeModel) withExpiries(s storeState) []*storeVersion {
 		}
 
 		m.moveTo(v)
-		for _, id := range m.store.LeasesWithKeys() {
+		for _, id := range slices.Clone(m.store.LeasesWithKeys()) {
 			if !m.checker.spend() {
 				return nil
 			}

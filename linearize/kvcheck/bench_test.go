@@ -179,3 +179,19 @@ func BenchmarkLeases(b *testing.B) {
 		}
 	}
 }
+
+// Each lease has one key, and only a read of that key shows that the lease has expired.
+func BenchmarkExpiries(b *testing.B) {
+	for _, n := range []int{500, 5000} {
+		b.Run(fmt.Sprintf("leases=%d", n), func(b *testing.B) {
+			h := leaseHistory(b, n, func(id kv.LeaseID) []kv.Request {
+				return []kv.Request{kv.LeaseGrantRequest{ID: id, TTL: 60}, kv.PutRequest{Key: fmt.Sprint(id), Lease: id}}
+			})
+			for i := range n {
+				now, revision := int64(2*len(h)), h[len(h)-1].Response.At()+1
+				h = append(h, kvtest.Completed(0, now, now+1, kvtest.Get(fmt.Sprint(kv.LeaseID(i+1))), kvtest.NotFound(revision)))
+			}
+			benchmark(b, h, linearize.Options{})
+		})
+	}
+}

@@ -169,8 +169,7 @@ func (f *searchFiller) addCandidates(fr *searchFrame, list []int) {
 }
 
 // addRemainingChoices widens the search for the origin of an unacknowledged revision, fr.gap, to all unassigned
-// writes and lease expiries. It returns false if that was already done, or is pointless because a read identifies the
-// put.
+// writes. It returns false if that was already done, or is pointless because a read identifies the put.
 func (f *searchFiller) addRemainingChoices(fr *searchFrame) bool {
 	if fr.exhaustive || fr.hasRequiredPut {
 		return false
@@ -187,8 +186,18 @@ func (f *searchFiller) addRemainingChoices(fr *searchFrame) bool {
 			fr.choices = append(fr.choices, gapChoice{kind: chooseCandidate, index: n})
 		}
 	}
-	for _, id := range f.store.LeasesWithKeys() {
-		fr.choices = append(fr.choices, gapChoice{kind: chooseExpiry, lease: id})
+	return true
+}
+
+// addNextExpiry adds the expiry of one more lease to fr.choices, and reports whether there was one. Listing them all at
+// once would take quadratic memory if many leases expire. The store must be in the state before revision fr.gap.
+func (f *searchFiller) addNextExpiry(fr *searchFrame) bool {
+	leases := f.store.LeasesWithKeys()
+	if fr.hasRequiredPut || fr.numExpiries == len(leases) {
+		return false
 	}
+
+	fr.choices = append(fr.choices, gapChoice{kind: chooseExpiry, lease: leases[fr.numExpiries]})
+	fr.numExpiries++
 	return true
 }

@@ -60,6 +60,8 @@ type searchFrame struct {
 	next                           int // index of the first untried choice
 	// exhaustive is set once every write that could have created this revision is listed, not only the likely writes.
 	exhaustive bool
+	// numExpiries counts the lease expiries in choices.
+	numExpiries int
 	// triedRequests holds the requestID of each write that was tried, so that identical writes are skipped.
 	triedRequests []int
 	chosen        gapChoice
@@ -141,7 +143,7 @@ func (f *searchFiller) chooseNext(fr *searchFrame) bool {
 		}
 
 		// The likely choices have failed, so try all others.
-		if !f.addRemainingChoices(fr) {
+		if !f.addRemainingChoices(fr) && !f.addNextExpiry(fr) {
 			return false
 		}
 	}

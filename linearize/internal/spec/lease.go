@@ -86,12 +86,22 @@ func (s *Store) attachToLease(c *KeyState) {
 		l.keys = map[*KeyState]struct{}{}
 	}
 	l.keys[c] = struct{}{}
+
+	if i, isListed := slices.BinarySearch(s.leasesWithKeys, l.id); !isListed {
+		s.leasesWithKeys = slices.Insert(s.leasesWithKeys, i, l.id)
+	}
 }
 
 // detachFromLease removes key c from its lease's set of keys, if c has a lease.
 func (s *Store) detachFromLease(c *KeyState) {
-	if c.Pair.Lease != 0 {
-		delete(s.ensureLease(c.Pair.Lease).keys, c)
+	if c.Pair.Lease == 0 {
+		return
+	}
+	l := s.ensureLease(c.Pair.Lease)
+	delete(l.keys, c)
+
+	if i, isListed := slices.BinarySearch(s.leasesWithKeys, l.id); isListed && len(l.keys) == 0 {
+		s.leasesWithKeys = slices.Delete(s.leasesWithKeys, i, i+1)
 	}
 }
 
@@ -137,17 +147,9 @@ func (s *Store) LiveLeases() iter.Seq[kv.LeaseID] {
 	}
 }
 
-// LeasesWithKeys returns the leases whose expiry would create a revision, in ascending order.
-func (s *Store) LeasesWithKeys() (ids []kv.LeaseID) {
-	//castaway:unordered the results are sorted after the loop
-	for id, l := range s.leases {
-		if len(l.keys) > 0 {
-			ids = append(ids, id)
-		}
-	}
-	slices.Sort(ids)
-	return ids
-}
+// LeasesWithKeys returns the leases whose expiry would create a revision, in ascending order. The list is valid only
+// until the store changes, and the caller must not modify it.
+func (s *Store) LeasesWithKeys() []kv.LeaseID { return s.leasesWithKeys }
 
 // observeAlive reports whether lease id can be alive now. If only a grant with an unknown outcome can explain that,
 // it creates the lease.

@@ -25,6 +25,8 @@ type Store struct {
 	leases    map[kv.LeaseID]*lease
 	// numLiveLeases counts the leases that aren't leaseAbsent.
 	numLiveLeases int
+	// leasesWithKeys is in ascending order.
+	leasesWithKeys []kv.LeaseID
 	// changed is set once the current request has modified a key, and so will increment the revision.
 	changed bool
 	// oldestKept is the revision below which old versions of keys were dropped to save memory.
