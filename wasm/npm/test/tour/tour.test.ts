@@ -71,7 +71,7 @@ describe.each(Object.entries(drivers))("%s", (engine, start) => {
     await open(url);
     for (const name of ["Ann", "Bob"]) {
       await click(`//button[@aria-label="More for ${name}"]`);
-      await press("lock oven");
+      await click('//dialog//button[contains(., "lock oven")]');
     }
     await see("so Bob waits");
     await click('//button[@aria-label="More for Ann"]');
