@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -85,22 +86,7 @@ func TestInstalledGoIsSupported(t *testing.T) {
 
 // Damaged tables give an error or a smaller table, and never a panic.
 func TestDamagedTables(t *testing.T) {
-	var section []byte
-	for rest := buildTestProgram(t)[len(preamble):]; len(rest) > 0; {
-		id := rest[0]
-		r := reader{b: rest[1:]}
-		body := r.bytes(r.uint())
-		if id == dataSection {
-			section = body
-		}
-		rest = r.b
-	}
-
-	whole, err := readData(section)
-	if err != nil {
-		t.Fatal(err)
-	}
-
+	whole := dataOf(t, buildTestProgram(t))
 	at := bytes.Index(whole, []byte(tableMagic))
 	if at < 0 {
 		t.Fatal("there is no function table")
@@ -112,10 +98,26 @@ func TestDamagedTables(t *testing.T) {
 			for _, value := range []uint32{0, 1 << 20, 1<<32 - 1} {
 				damaged := memory(bytes.Clone(whole))
 				binary.LittleEndian.PutUint32(damaged[place+offset:], value)
-				_ = stripTraceData(damaged)
+				_, _ = stripTraceData(damaged)
 			}
 		}
 	}
+}
+
+// dataOf returns the initial memory of a module.
+func dataOf(t *testing.T, module []byte) memory {
+	t.Helper()
+	sections, err := readSections(module)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	i := slices.IndexFunc(sections, func(s section) bool { return s.id == dataSection })
+	m, err := readData(sections[i].body)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return m
 }
 
 // buildTestProgram compiles the test program to WebAssembly.

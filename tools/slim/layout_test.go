@@ -72,6 +72,8 @@ func TestLayout(t *testing.T) {
 		"moduledata.gofunc":       {int64(moduleGoFunc), module["gofunc"]},
 		"moduledata.epclntab":     {int64(moduleGoFunc) + 8, module["epclntab"]},
 		"size of inlinedCall":     {inlinedCallSize, layoutOf(t, runtime, "inlinedCall")["size"]},
+		"size of findfuncbucket":  {bucketSize, layoutOf(t, runtime, "findfuncbucket")["size"]},
+		"FuncTabBucketSize":       {1 << 16 / bucketsPerFunction, number("FuncTabBucketSize")},
 		"PCDATA_StackMapIndex":    {stackMapIndex, number("PCDATA_StackMapIndex")},
 		"PCDATA_InlTreeIndex":     {inlTreeIndex, number("PCDATA_InlTreeIndex")},
 		"FUNCDATA_InlTree":        {funcDataInlTree, number("FUNCDATA_InlTree")},

@@ -1,5 +1,6 @@
 // Command slim makes the engine's WebAssembly file smaller to download. It removes data that Go's
-// runtime needs only to print stack traces, merges the data segments, and shortens the code.
+// runtime needs only to print stack traces or that a loop can recreate, merges the data segments, and shortens the
+// code.
 //
 // docs/internals/decisions.md explains why we use it instead of an existing tool.
 //

@@ -7,13 +7,19 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"slices"
 )
 
 // The file header and section IDs of the WebAssembly binary format.
 const (
-	preamble    = "\x00asm\x01\x00\x00\x00"
-	codeSection = 10
-	dataSection = 11
+	preamble        = "\x00asm\x01\x00\x00\x00"
+	typeSection     = 1
+	importSection   = 2
+	functionSection = 3
+	exportSection   = 7
+	startSection    = 8
+	codeSection     = 10
+	dataSection     = 11
 	// maxMemory is the highest start address that is accepted for a data segment.
 	maxMemory = 1 << 28
 )
@@ -21,57 +27,105 @@ const (
 // errTruncated is returned when the WebAssembly module, or a Go runtime table in it, ends in the middle of a value.
 var errTruncated = errors.New("the module is truncated")
 
+// section is a part of a WebAssembly module.
+type section struct {
+	id   byte
+	body []byte
+}
+
 // shrink returns a smaller, equivalent module, or an error if it does not recognise the module's layout.
 func shrink(module []byte) ([]byte, error) {
-	sections, ok := bytes.CutPrefix(module, []byte(preamble))
-	if !ok {
-		return nil, errors.New("this is not a WebAssembly module of version 1")
+	sections, err := readSections(module)
+	if err != nil {
+		return nil, err
 	}
 
-	out := []byte(preamble)
-	found := false
-	r := reader{b: sections}
-	for len(r.b) > 0 {
-		id := r.byte()
-		body := r.bytes(r.uint())
-		if r.err != nil {
-			return nil, r.err
-		}
-
-		var err error
-		switch id {
+	var start []byte
+	for i := range sections {
+		switch s := &sections[i]; s.id {
 		case codeSection:
-			body, err = shrinkCode(body)
+			s.body, err = shrinkCode(s.body)
 		case dataSection:
-			body, err = shrinkData(body)
-			found = true
+			s.body, start, err = shrinkData(s.body)
+		case startSection:
+			err = errors.New("this version of Go writes a start function")
 		}
 		if err != nil {
 			return nil, err
 		}
-		out = appendSized(append(out, id), body)
 	}
 
-	if !found {
+	if start == nil {
 		return nil, errors.New("the module has no data")
 	}
-	return out, nil
+	return encodeWithStart(sections, start), nil
 }
+
+func readSections(module []byte) (sections []section, err error) {
+	rest, ok := bytes.CutPrefix(module, []byte(preamble))
+	if !ok {
+		return nil, errors.New("this is not a WebAssembly module of version 1")
+	}
+
+	r := reader{b: rest}
+	for len(r.b) > 0 && r.err == nil {
+		sections = append(sections, section{r.byte(), r.bytes(r.uint())})
+	}
+	return sections, r.err
+}
+
+// encodeWithStart returns a module with one more function, which has the given body and runs when the module is
+// instantiated. It comes last, so no index changes.
+func encodeWithStart(sections []section, start []byte) []byte {
+	out := []byte(preamble)
+	var typeIndex, functionIndex int
+	for _, s := range sections {
+		r := reader{b: s.body}
+		count := r.uint()
+		withItem := func(item []byte) []byte { return slices.Concat(uvarint(count+1), r.b, item) }
+
+		switch s.id {
+		case typeSection:
+			typeIndex = count
+			s.body = withItem([]byte("\x60\x00\x00")) // a function without parameters or results
+		case importSection: // Go imports only functions
+			functionIndex += count
+		case functionSection:
+			functionIndex += count
+			s.body = withItem(uvarint(typeIndex))
+		case codeSection:
+			s.body = withItem(appendSized(nil, start))
+		}
+
+		out = appendSized(append(out, s.id), s.body)
+		if s.id == exportSection {
+			out = appendSized(append(out, startSection), uvarint(functionIndex))
+		}
+	}
+	return out
+}
+
+func uvarint(n int) []byte { return binary.AppendUvarint(nil, uint64(n)) }
 
 // memory is the initial contents of a WebAssembly module's linear memory, from address 0 on.
 type memory []byte
 
 // shrinkData removes Go's stack trace metadata from a WebAssembly data section, merges its segments, and returns the
-// new section.
-func shrinkData(section []byte) ([]byte, error) {
+// new section. It also returns the body of a function that must complete the data before the program runs.
+func shrinkData(section []byte) (shrunk, start []byte, err error) {
 	m, err := readData(section)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-	if err := stripTraceData(m); err != nil {
-		return nil, err
+	functions, err := stripTraceData(m)
+	if err != nil {
+		return nil, nil, err
 	}
-	return m.encode(), nil
+	start, err = m.removeBuckets(functions)
+	if err != nil {
+		return nil, nil, err
+	}
+	return m.encode(), start, nil
 }
 
 // readData decodes the segments of a WebAssembly data section into one contiguous memory image.

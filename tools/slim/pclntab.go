@@ -49,18 +49,18 @@ type funcTable struct {
 }
 
 // stripTraceData zeroes the file names, line numbers, inline trees and function names in the pclntab in m. It keeps
-// the frame sizes and pointer maps, which the runtime needs to scan and move stacks.
-func stripTraceData(m memory) error {
+// the frame sizes and pointer maps, which the runtime needs to scan and move stacks. It returns the function count.
+func stripTraceData(m memory) (functions int, err error) {
 	at := bytes.Index(m, []byte(tableMagic))
 	if at < 0 {
-		return errors.New("this version of Go writes an unknown function table format")
+		return 0, errors.New("this version of Go writes an unknown function table format")
 	}
 	t, err := readFuncTable(m[at:])
 	if err != nil {
-		return err
+		return 0, err
 	}
 	if t.data, err = m.funcData(at); err != nil {
-		return err
+		return 0, err
 	}
 
 	// Build a zeroed copy of the tables, into which stripFunc copies what must be kept.
@@ -68,12 +68,12 @@ func stripTraceData(m memory) error {
 	copy(t.stripped, t.b[:t.names])
 	for i := range t.total {
 		if err := t.stripFunc(i); err != nil {
-			return err
+			return 0, err
 		}
 	}
 	copy(t.b, t.stripped)
 	t.clearData()
-	return nil
+	return t.total, nil
 }
 
 // readFuncTable parses and validates the pclntab header at the start of b.
