@@ -74,7 +74,6 @@ export class Reader<T extends Data> {
 
   /** Reads a signed integer of 64 bits. */
   bigint(): bigint {
-    if (this.#bytes[this.#offset] === 0) return BigInt(this.integer()); // most keys have no lease
     for (let value = 0n, shift = 0n; ; shift += 7n) {
       const byte = this.#bytes[this.#offset++] ?? 0;
       value |= BigInt(byte & 127) << shift;
@@ -111,7 +110,7 @@ export class Reader<T extends Data> {
       modRevision: this.integer(),
       version: this.integer(),
     };
-    const lease = this.bigint();
+    const lease = this.#bytes[this.#offset] === 0 ? this.integer() : this.bigint(); // most keys have no lease
     if (lease) kv.lease = String(lease);
     return kv;
   }

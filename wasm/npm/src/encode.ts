@@ -1,6 +1,7 @@
 // Encodes calls. wasm/internal/nodewire defines the format, and kv/codec.go the fields of requests.
 import { invalidRequest } from "./decode.ts";
 import { InvalidRequestError } from "./errors.ts";
+import { allocate, pooledCopy } from "./pool.ts";
 import type { Compare, Data, Keys, ListOptions, Operation, Transaction } from "./types.ts";
 
 /** The first byte of a call. */
@@ -63,7 +64,7 @@ class Writer {
   }
 
   finish(): Uint8Array {
-    return this.#bytes.slice(0, this.#length);
+    return pooledCopy(this.#bytes.subarray(0, this.#length));
   }
 
   #reserve(size: number): void {
@@ -92,14 +93,6 @@ class Writer {
     this.integer(bytes.length).#reserve(bytes.length);
     this.#bytes.set(bytes, this.#length);
     this.#length += bytes.length;
-    return this;
-  }
-
-  /** Appends a key or a value as a field. Copying short ASCII is several times faster than a browser's TextEncoder. */
-  dataField(number: number, name: string, data: Data): this {
-    if (typeof data !== "string" || !SHORT_ASCII.test(data)) return this.field(number, toBytes(name, data));
-    this.integer(number).integer(data.length).#reserve(data.length);
-    for (let i = 0; i < data.length; i++) this.#bytes[this.#length++] = data.charCodeAt(i);
     return this;
   }
 
@@ -165,8 +158,16 @@ function isBytes(value: unknown): value is Uint8Array {
 export function toBytes(name: string, data: unknown): Uint8Array {
   if (isBytes(data)) return data;
   if (typeof data !== "string") throw invalidArgument(name, "a string or a Uint8Array", data);
+  if (SHORT_ASCII.test(data)) return asciiBytes(data);
   if (LONE_SURROGATE.test(data)) throw invalidArgument(name, "a string without lone surrogates", data);
   return utf8.encode(data);
+}
+
+/** For short strings, this is several times faster than a browser's TextEncoder. */
+function asciiBytes(text: string): Uint8Array {
+  const bytes = allocate(text.length);
+  for (let i = 0; i < text.length; i++) bytes[i] = text.charCodeAt(i);
+  return bytes;
 }
 
 /** A range in etcd's notation: an empty end means one key, and the end "\0" means no end. */
@@ -209,9 +210,9 @@ function writeRange([key, end]: Span, o: ListOptions): void {
   writer.field(8, Boolean(o.keysOnly)).integer(0);
 }
 
-function writePut(key: Data, value: Data, lease: unknown = "0"): void {
-  writer.integer(RequestKind.put).dataField(1, "key", key).dataField(2, "value", value);
-  writer.field(3, checkLease(lease)).integer(0);
+function writePut(key: Data, value: Data, lease: unknown): void {
+  writer.integer(RequestKind.put).field(1, toBytes("key", key)).field(2, toBytes("value", value));
+  writer.field(3, lease === undefined ? 0 : checkLease(lease)).integer(0);
 }
 
 function writeDelete([key, end]: Span): void {

@@ -4,6 +4,7 @@ import { CallKind, checkFields, checkInteger, invalidArgument } from "./encode.t
 import { UnavailableError } from "./errors.ts";
 import { HEADER_BYTES, writeMessage } from "./framing.ts";
 import { type Environment, type GoProgram, realEnvironment, startGo } from "./go.ts";
+import { pooledCopy } from "./pool.ts";
 import type { OpenOptions } from "./types.ts";
 
 /** The argument of the module, as `options` in wasm/node. */
@@ -112,7 +113,7 @@ class Engine implements Connection {
         inputSize: () => this.#calls.reduce((size, [, call]) => size + HEADER_BYTES + call.length, 0),
         readInput: (address: number) => this.#writeCalls(memory(), address >>> 0),
         writeReply: (id: number, address: number, size: number) => {
-          const reply = new Uint8Array(memory(), address >>> 0, size).slice();
+          const reply = pooledCopy(new Uint8Array(memory(), address >>> 0, size));
           if (this.#replies.push([id >>> 0, reply]) === 1) later(() => this.#deliverReplies());
         },
       }),

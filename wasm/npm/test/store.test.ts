@@ -67,6 +67,18 @@ test("bytes are kept exactly, and never garbled into a string", async () => {
   await expect(db.watch(key, { from: 1 }).next()).rejects.toThrow(castaway.EncodingError);
 });
 
+test("a result shares its buffer with nothing else", async () => {
+  const db = await open();
+  await db.put("key", "value");
+  const results = [
+    (await db.bytes.get("key"))?.value,
+    (await take(db.bytes.watch("key", { from: 1 }), 1))[0]?.value,
+    (await db.bytes.iterate().next()).value?.value,
+    await db.exportSnapshot(),
+  ];
+  for (const bytes of results) expect(bytes?.buffer.byteLength).toBe(bytes?.length ?? "a result");
+});
+
 test("iterate yields each key of one revision once, whatever is written meanwhile", async () => {
   const db = await open({ history: 5000 });
   // A key is followed by itself with a zero byte, so that some page ends between the two.
