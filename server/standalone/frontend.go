@@ -13,22 +13,16 @@ import (
 
 // Execute is like Do, but behaves exactly like etcd: it accepts every comparison and adds nothing to the errors.
 func (n *Node) Execute(ctx context.Context, request kv.Request) (kv.Response, error) {
-	return n.ExecuteInOrder(ctx, request, func() {})
-}
-
-// ExecuteInOrder is like Execute, and lets a caller pipeline writes without having them reordered. It calls admitted
-// once, as soon as no write that starts later can overtake this request. admitted must not block or use the node.
-func (n *Node) ExecuteInOrder(ctx context.Context, request kv.Request, admitted func()) (kv.Response, error) {
 	if intercept := n.interceptor.Load(); intercept != nil {
-		return (*intercept)(ctx, request, func() (kv.Response, error) { return n.do(ctx, request, admitted) })
+		return (*intercept)(ctx, request, func() (kv.Response, error) { return n.Finish(ctx, n.Start(ctx, request)) })
 	}
-	return n.do(ctx, request, admitted)
+	return n.Finish(ctx, n.Start(ctx, request))
 }
 
 // Interceptor wraps a request, which do executes.
 type Interceptor func(ctx context.Context, request kv.Request, do func() (kv.Response, error)) (kv.Response, error)
 
-// Intercept passes all later requests through i, including the node's own compactions.
+// Intercept passes all later calls of Do and Execute through i, including the node's own compactions.
 func (n *Node) Intercept(i Interceptor) { n.interceptor.Store(&i) }
 
 // OpenStream opens a watch stream without watchers. The caller must close it.

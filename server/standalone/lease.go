@@ -53,7 +53,8 @@ func (n *Node) checkpointLease(ctx context.Context, response kv.Response) error 
 	}
 
 	checkpoint := func(id kv.LeaseID) error {
-		return n.propose(WithFullAccess(ctx), kv.LeaseCheckpointRequest{ID: id, Time: n.wallTime()}, func() {}).Err
+		request := kv.LeaseCheckpointRequest{ID: id, Time: n.wallTime()}
+		return n.awaitReply(ctx, n.propose(WithFullAccess(ctx), request)).Err
 	}
 	switch r := response.(type) {
 	case kv.LeaseGrantResponse:
@@ -75,17 +76,24 @@ func (n *Node) revokeExpired(ctx context.Context) error {
 
 	var index raft.Index
 	n.locked(func() {
-		// A step proposes only as many revocations as its budget allows, and none if the disk is full. The time is
-		// read once, because a proposal that is not applied becomes due again.
-		for now := n.advanceClock(); n.hasLeases() && n.hasDueProposals(now); {
-			if len(n.step(replica.Wake{}).Write) == 0 {
-				break
-			}
+		if n.hasLeases() { // otherwise, every request would read the clock for nothing
+			n.proposeRevocations()
 		}
 		index = n.expiryIndex
 	})
 
 	return n.waitUntil(ctx, func() bool { return n.replica.Applied() >= index })
+}
+
+// proposeRevocations proposes to revoke the leases that have expired. The caller must hold n.mu.
+func (n *Node) proposeRevocations() {
+	// A step proposes only as many revocations as its budget allows, and none if the disk is full. The time is read
+	// once, because a proposal that is not applied becomes due again.
+	for now := n.advanceClock(); n.hasLeases() && n.hasDueProposals(now); {
+		if len(n.step(replica.Wake{}).Write) == 0 {
+			break
+		}
+	}
 }
 
 func (n *Node) hasDueProposals(now time.Duration) bool { return n.replica.Machine().Wake() <= now }

@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -17,52 +16,46 @@ import (
 	"github.com/castaway-kv/castaway/server/internal/files"
 )
 
-// Writes that each start once the previous one is admitted keep their order, although a slow disk holds back only the
-// large ones.
-func TestExecuteInOrder(t *testing.T) {
+// Writes keep the order in which they were started, although a slow disk holds back only the large ones.
+func TestStartedWritesKeepTheirOrder(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n, disk := openGated(t, Config{})
 		disk.syncGate <- struct{}{}
 		const writes = 2*maxUnsyncedBytes>>20 + 4
 		values := []string{strings.Repeat("v", 1<<20), "small"}
-		var numAdmitted atomic.Int64
-		var clients sync.WaitGroup
-		var start func(i int)
-		start = func(i int) {
-			clients.Go(func() {
-				response, err := n.ExecuteInOrder(t.Context(), kv.PutRequest{Key: "k", Value: values[i%2]}, func() {
-					if numAdmitted.Add(1) < writes {
-						start(i + 1)
-					}
-				})
-				if put, _ := response.(kv.PutResponse); err != nil || put.Revision != kv.Revision(i+2) {
-					t.Errorf("write %d has revision %d, want %d; error: %v", i, put.Revision, i+2, err)
-				}
-			})
+		started := make(chan Started, writes)
+		go func() {
+			for i := range writes {
+				started <- n.Start(t.Context(), kv.PutRequest{Key: "k", Value: values[i%2]})
+			}
+		}()
+
+		synctest.Wait()
+		if len(started) < 2 || len(started) == writes {
+			t.Errorf("%d of %d writes have started before the first sync, want several", len(started), writes)
 		}
 
-		start(0)
-		synctest.Wait()
-		if numAdmitted.Load() < 2 || numAdmitted.Load() == writes {
-			t.Errorf("%d of %d writes are admitted before the first sync, want several", numAdmitted.Load(), writes)
-		}
 		<-disk.syncGate
-		clients.Wait()
+		for i := range writes {
+			response, err := n.Finish(t.Context(), <-started)
+			if put, _ := response.(kv.PutResponse); err != nil || put.Revision != kv.Revision(i+2) {
+				t.Errorf("write %d has revision %d, want %d; error: %v", i, put.Revision, i+2, err)
+			}
+		}
 	})
 }
 
-// A request that is never admitted would block its caller's pipeline forever.
-func TestExecuteInOrderAdmitsOnce(t *testing.T) {
+func TestFinishReturnsTheErrorOfStart(t *testing.T) {
 	n := open(t, Config{})
 	canceled, cancel := context.WithCancel(t.Context())
 	cancel()
 	check := func(ctx context.Context, request kv.Request, want error) {
 		t.Helper()
-		calls := 0
-		if _, err := n.ExecuteInOrder(ctx, request, func() { calls++ }); calls != 1 || !errors.Is(err, want) {
-			t.Errorf("%+v is admitted %d times, with the error %v; want once, with %v", request, calls, err, want)
+		if _, err := n.Finish(t.Context(), n.Start(ctx, request)); !errors.Is(err, want) {
+			t.Errorf("%+v has the error %v, want %v", request, err, want)
 		}
 	}
+
 	check(t.Context(), kv.PutRequest{Key: "k"}, nil)
 	check(t.Context(), kv.RangeRequest{Span: kv.Prefix("k")}, nil)
 	check(t.Context(), kv.PutRequest{}, kv.ErrEmptyKey)

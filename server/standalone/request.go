@@ -95,14 +95,25 @@ func MayHaveApplied(err error) bool {
 		func(ambiguous error) bool { return errors.Is(err, ambiguous) })
 }
 
-// do is ExecuteInOrder without the interceptor.
-func (n *Node) do(ctx context.Context, request kv.Request, admitted func()) (kv.Response, error) {
-	if err := cmp.Or(n.config.Limits.Validate(request), n.revokeExpired(ctx)); err != nil {
-		admitted()
-		return nil, err
-	}
+// Started is a request between Start and Finish.
+type Started struct {
+	Request kv.Request
+	pending pendingReply
+}
 
-	reply := n.propose(ctx, request, admitted)
+// Start is the first half of Execute, without the interceptor. It returns as soon as no later write can overtake the
+// request, so one goroutine can start many writes that keep their order and share a sync. Pass the result to Finish.
+func (n *Node) Start(ctx context.Context, request kv.Request) Started {
+	if err := cmp.Or(n.config.Limits.Validate(request), n.revokeExpired(ctx)); err != nil {
+		return Started{request, failed(err)}
+	}
+	return Started{request, n.propose(ctx, request)}
+}
+
+// Finish waits for the outcome of a started request. Call it once.
+func (n *Node) Finish(ctx context.Context, s Started) (kv.Response, error) {
+	request := s.Request
+	reply := n.awaitReply(ctx, s.pending)
 	n.logChange(ctx, request, reply.Err)
 	if reply.Err != nil {
 		return nil, reply.Err
@@ -155,24 +166,22 @@ func (n *Node) logChange(ctx context.Context, request kv.Request, err error) {
 	}
 }
 
-// propose passes a request to the replica and waits for its reply. admitted is as in ExecuteInOrder.
-func (n *Node) propose(ctx context.Context, request kv.Request, admitted func()) replica.Reply {
+// propose passes a request to the replica once there is capacity for it.
+func (n *Node) propose(ctx context.Context, request kv.Request) pendingReply {
 	in := replica.Request{Request: request, Caller: frontend.Caller(ctx)}
 	var pending pendingReply
 	var err error
 	if replica.IsRead(request) {
-		admitted()
 		hasCapacity := func() bool { return len(n.waiting) < maxWaitingForRead }
 		err = n.when(ctx, hasCapacity, func() { pending = n.submit(in, load{}) })
 	} else {
 		pending, err = n.submitWrite(ctx, in)
-		admitted()
 	}
 
 	if err != nil {
-		return replica.Reply{Err: err}
+		return failed(err)
 	}
-	return n.awaitReply(ctx, pending)
+	return pending
 }
 
 // load is what requests in the replica will add to the store: their puts, their encoded size, and their maxGrowth.
@@ -197,6 +206,8 @@ type pendingReply struct {
 	later <-chan replica.Reply
 }
 
+func failed(err error) pendingReply { return pendingReply{reply: replica.Reply{Err: err}} }
+
 // submit passes a request with the given load to the replica. The caller must hold n.mu.
 func (n *Node) submit(in replica.Request, l load) pendingReply {
 	n.lastTicket++
@@ -219,6 +230,9 @@ func (n *Node) submit(in replica.Request, l load) pendingReply {
 func (n *Node) awaitReply(ctx context.Context, pending pendingReply) replica.Reply {
 	if pending.later == nil {
 		return pending.reply
+	}
+	if len(pending.later) > 0 { // this saves a timer
+		return <-pending.later
 	}
 
 	reply, err := receive(ctx, n, pending.later)

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/castaway-kv/castaway/kv"
-	"github.com/castaway-kv/castaway/replica"
 	"github.com/castaway-kv/castaway/server/standalone"
 	"github.com/castaway-kv/castaway/wasm/internal/nodewire"
 )
@@ -35,8 +34,9 @@ type session struct {
 	options
 	node *standalone.Node
 	send func(id uint32, r nodewire.Reply)
-	// Reads and keep-alives have their own pool, so that they never queue behind writes.
-	reads, writes pool
+	// Reads and keep-alives have their own queue, so that they never wait behind writes.
+	reads, writes *queue
+	startedWrites chan startedRequest
 	// closing is closed by the call Close.
 	closing   chan struct{}
 	closeOnce sync.Once
@@ -62,8 +62,10 @@ func open(o options, send func(uint32, nodewire.Reply)) *session {
 
 	s := &session{
 		options: o, node: node, send: send, closing: make(chan struct{}), watches: map[uint32]*activeWatch{},
+		reads: startQueue(), writes: startQueue(), startedWrites: make(chan startedRequest, maxStartedWrites),
 	}
 	node.Intercept(s.intercept)
+	go s.finishWrites()
 	return s
 }
 
@@ -84,10 +86,8 @@ func (s *session) receive(id uint32, message []byte) {
 	switch {
 	case err != nil:
 		s.reply(id, nil, err, false)
-	case c.Kind == nodewire.Request && replica.IsRead(c.Request):
-		s.reads.run(func(startNext func()) { s.serve(id, c.Request, startNext) })
 	case c.Kind == nodewire.Request:
-		s.writes.run(func(startNext func()) { s.serve(id, c.Request, startNext) })
+		s.queueRequest(id, c.Request)
 	case c.Kind == nodewire.Watch:
 		s.startWatch(id, c.Watch)
 	case c.Kind == nodewire.Cancel, c.Kind == nodewire.Next:
@@ -118,10 +118,7 @@ func (s *session) receive(id uint32, message []byte) {
 
 // maintain runs a call of several steps in the order of the writes. Later ones wait until it has finished.
 func (s *session) maintain(id uint32, run func() error) {
-	s.writes.run(func(startNext func()) {
-		defer startNext()
-		s.reply(id, nil, run(), true)
-	})
+	s.writes.add(func() { s.reply(id, nil, run(), true) })
 }
 
 // export replies with a snapshot of the store.
@@ -133,19 +130,6 @@ func (s *session) export(id uint32) {
 		return
 	}
 	s.send(id, nodewire.Reply{Snapshot: new(snapshot.String())})
-}
-
-func (s *session) serve(id uint32, request kv.Request, startNext func()) {
-	response, err := s.node.ExecuteInOrder(context.Background(), request, startNext)
-	s.reply(id, response, err, !replica.IsRead(request))
-}
-
-// intercept gives the watches a revision to resume from that survives a compaction.
-func (s *session) intercept(_ context.Context, r kv.Request, do func() (kv.Response, error)) (kv.Response, error) {
-	if _, isCompaction := r.(kv.CompactRequest); isCompaction {
-		s.requestProgress()
-	}
-	return do()
 }
 
 func (s *session) status() *nodewire.Status {

@@ -104,6 +104,22 @@ test("only a store in a directory is persisted", async () => {
   );
 });
 
+test("calls that are made together share their syncs", async () => {
+  const write = vi.spyOn(fs, "writeSync");
+  onTestFinished(() => write.mockRestore());
+  const db = await open(project.path("together"));
+  onTestFinished(db.close);
+
+  await Promise.all(Array.from({ length: 200 }, (_, i) => db.put(`key/${i}`, "counted")));
+  const appends = write.mock.calls.filter(([, bytes]) => Buffer.from(bytes).includes("counted"));
+  expect(appends.length).toBe(1);
+
+  // Each grant writes again to save its deadline, and the scheduler may split those writes into a few groups.
+  write.mockClear();
+  await Promise.all(Array.from({ length: 200 }, () => db.lease(600)));
+  expect(write.mock.calls.length).toBeLessThan(100);
+});
+
 // Go allocates and copies the whole buffer of a read, however little the file holds.
 test("opening reads small files with small buffers, also after a large one", async () => {
   const dir = project.path("uneven");
