@@ -6,6 +6,8 @@ import (
 	"syscall"
 )
 
+const allocationStep = SegmentSize
+
 // allocate extends f with zeros to size bytes. It is only an optimization, so it may fail, for example on a full disk.
 func allocate(f *os.File, size int64) { _ = syscall.Fallocate(int(f.Fd()), 0, 0, size) }
 

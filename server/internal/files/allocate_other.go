@@ -1,8 +1,10 @@
-//go:build !linux
+//go:build !linux && !js
 
 package files
 
 import "os"
+
+const allocationStep = SegmentSize
 
 // allocate does nothing, because it only helps together with fdatasync.
 func allocate(*os.File, int64) {}

@@ -18,8 +18,8 @@
 // Split record, and each gap in the numbers begins a new volume. For reading, replica/wal searches the bytes of the
 // files for records. So no damage can make the library fail, and trimming the log means removing volumes.
 //
-// On Linux, the newest file is extended with zeros to its final size, which makes syncs faster. They remain after a
-// crash, and the next start removes them like a torn tail.
+// On Linux and in browsers, the newest file is extended with zeros ahead of its records, which makes syncs faster. They
+// remain after a crash, and the next start removes them like a torn tail.
 //
 // After a failed write or sync, the content of the disk is unknown. So the error is permanent: all other methods return
 // it too, until the directory is opened again. After a failed sync, the operating system may still return data that is

@@ -42,8 +42,9 @@ type volumeLog struct {
 	size int
 	// newestName is the name of the newest WAL file.
 	newestName string
-	// allocated is the newest WAL file at the time of the last sync, which extended it to SegmentSize, or nil.
-	allocated *os.File
+	// allocated is the newest WAL file at the time of the last sync, which extended it to allocatedSize, or nil.
+	allocated     *os.File
+	allocatedSize int
 }
 
 // volumeName returns the name of the WAL directory (volume) or file whose first record has the given number. It
@@ -323,17 +324,26 @@ func (v *volumeLog) close() error {
 	return errors.Join(v.releaseAllocated(), log.Close())
 }
 
-// allocateNewest extends the newest WAL file to its final size. A sync then has to write only the new records, and
-// rarely the file system's journal.
+// allocateNewest makes the newest WAL file the allocated one.
 func (v *volumeLog) allocateNewest() (err error) {
 	if err := v.releaseAllocated(); err != nil {
 		return err
 	}
 
 	if v.allocated, err = os.OpenFile(filepath.Join(v.path, v.newestName), os.O_WRONLY, 0); err == nil {
-		allocate(v.allocated, SegmentSize)
+		v.allocatedSize = 0
+		v.allocateAhead()
 	}
 	return err
+}
+
+// allocateAhead keeps the allocated file longer than its records. A sync then has to write only the new records, and
+// rarely the file system's journal.
+func (v *volumeLog) allocateAhead() {
+	if v.size >= v.allocatedSize {
+		v.allocatedSize = (v.size/allocationStep + 1) * allocationStep
+		allocate(v.allocated, int64(v.allocatedSize))
+	}
 }
 
 // releaseAllocated closes the allocated file, and removes the zeros after its records unless it is full.
@@ -360,6 +370,7 @@ func (d *Dir) sync() error {
 	}
 	// If no file was created since the last sync, no directory needs one.
 	if v.numFiles == v.numDurable {
+		v.allocateAhead()
 		return d.step("sync", func() error { return syncData(v.allocated) })
 	}
 
