@@ -6,7 +6,6 @@ import (
 	"os"
 	"runtime"
 	"runtime/debug"
-	"syscall/js"
 	"unsafe"
 
 	"github.com/castaway-kv/castaway/wasm/internal/nodewire"
@@ -14,11 +13,10 @@ import (
 
 // The host's functions are plain WebAssembly imports, because a call through syscall/js costs as much as a get.
 
-//go:wasmimport host inputSize
-func inputSize() uint32
-
+// readInput returns the size of the calls that the host has queued. If they fit, it also moves them to dst.
+//
 //go:wasmimport host readInput
-func readInput(dst unsafe.Pointer)
+func readInput(dst unsafe.Pointer, capacity uint32) (size uint32)
 
 //go:wasmimport host writeReply
 func writeReply(id uint32, src unsafe.Pointer, size uint32)
@@ -42,11 +40,26 @@ func main() {
 		return
 	}
 
-	js.Global().Set("wake", js.FuncOf(func(js.Value, []js.Value) any {
-		receive(s)
-		return nil
-	}))
+	go func() {
+		for range hasInput {
+			receive(s)
+		}
+	}()
 	s.run()
+}
+
+// hasInput holds a token if the host may have queued calls since receive last ran.
+var hasInput = make(chan struct{}, 1)
+
+// wake announces new calls, after which the host resumes the scheduler. An exported function runs outside the
+// scheduler's loop, so it must not block. It must not allocate either, because the collector might block it.
+//
+//go:wasmexport wake
+func wake() { //nolint:unused // the host calls it
+	select {
+	case hasInput <- struct{}{}:
+	default:
+	}
 }
 
 var input, output []byte
@@ -54,18 +67,26 @@ var input, output []byte
 // receive passes the calls that the host has queued to s. Each is preceded by its ID and its length, as 32-bit
 // little-endian integers.
 func receive(s *session) {
-	input = append(input[:0], make([]byte, inputSize())...)
-	readInput(unsafe.Pointer(unsafe.SliceData(input))) // the host writes inputSize bytes
-
-	for rest := input; len(rest) > 0; {
+	for rest := takeInput(); len(rest) > 0; {
 		id := binary.LittleEndian.Uint32(rest)
 		size := binary.LittleEndian.Uint32(rest[4:])
 		s.receive(id, rest[8:][:size])
 		rest = rest[8+size:]
 	}
 
-	if cap(input) > maxKeptBuffer {
+	if len(input) > maxKeptBuffer {
 		input = nil
+	}
+}
+
+// takeInput returns the queued calls, which are valid until the next takeInput.
+func takeInput() []byte {
+	for {
+		size := int(readInput(unsafe.Pointer(unsafe.SliceData(input)), uint32(len(input))))
+		if size <= len(input) {
+			return input[:size]
+		}
+		input = make([]byte, size)
 	}
 }
 

@@ -18,26 +18,18 @@ type startedRequest struct {
 	standalone.Started
 }
 
-// queueRequest serves a request in its turn. It does not block.
-func (s *session) queueRequest(id uint32, request kv.Request) {
-	isWrite := !replica.IsRead(request)
-	q := s.reads
-	if isWrite {
-		q = s.writes
+// serve starts a request and arranges for its reply, without waiting for a sync.
+func (s *session) serve(id uint32, request kv.Request) {
+	s.announceCompaction(request)
+	r := startedRequest{id, s.node.Start(context.Background(), request)}
+	switch {
+	case setsDeadline(request):
+		go s.finish(r) // saving the deadline takes another sync, which these requests should share
+	case replica.IsRead(request):
+		s.finish(r)
+	default:
+		s.startedWrites <- r
 	}
-
-	q.add(func() {
-		s.announceCompaction(request)
-		r := startedRequest{id, s.node.Start(context.Background(), request)}
-		switch {
-		case setsDeadline(request):
-			go s.finish(r) // saving the deadline takes another sync, which these requests should share
-		case isWrite:
-			s.startedWrites <- r
-		default:
-			s.finish(r)
-		}
-	})
 }
 
 func setsDeadline(request kv.Request) bool {

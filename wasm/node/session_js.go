@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/replica"
 	"github.com/castaway-kv/castaway/server/standalone"
 	"github.com/castaway-kv/castaway/wasm/internal/nodewire"
 )
@@ -34,8 +35,8 @@ type session struct {
 	options
 	node *standalone.Node
 	send func(id uint32, r nodewire.Reply)
-	// Reads and keep-alives have their own queue, so that they never wait behind writes.
-	reads, writes *queue
+	// writes starts the writes in order. Reads and keep-alives bypass it, because a write may wait long for space.
+	writes        *queue
 	startedWrites chan startedRequest
 	// closing is closed by the call Close.
 	closing   chan struct{}
@@ -62,7 +63,7 @@ func open(o options, send func(uint32, nodewire.Reply)) *session {
 
 	s := &session{
 		options: o, node: node, send: send, closing: make(chan struct{}), watches: map[uint32]*activeWatch{},
-		reads: startQueue(), writes: startQueue(), startedWrites: make(chan startedRequest, maxStartedWrites),
+		writes: startQueue(), startedWrites: make(chan startedRequest, maxStartedWrites),
 	}
 	node.Intercept(s.intercept)
 	go s.finishWrites()
@@ -80,14 +81,17 @@ func (s *session) run() {
 	s.send(lifecycleID, nodewire.Reply{Err: lifecycleError(s.Dir, s.node.Close())})
 }
 
-// receive starts a call. It does not block.
+// receive starts a call. Only a read can block it, and only until the node has caught up with what the read must see.
 func (s *session) receive(id uint32, message []byte) {
 	c, err := nodewire.DecodeCall(message)
 	switch {
 	case err != nil:
 		s.reply(id, nil, err, false)
+	case c.Kind == nodewire.Request && replica.IsRead(c.Request):
+		s.serve(id, c.Request)
 	case c.Kind == nodewire.Request:
-		s.queueRequest(id, c.Request)
+		request := c.Request // capturing c would move it to the heap for reads too
+		s.writes.add(func() { s.serve(id, request) })
 	case c.Kind == nodewire.Watch:
 		s.startWatch(id, c.Watch)
 	case c.Kind == nodewire.Cancel, c.Kind == nodewire.Next:
@@ -101,10 +105,7 @@ func (s *session) receive(id uint32, message []byte) {
 	case c.Kind == nodewire.Export:
 		go s.export(id)
 	case c.Kind == nodewire.Import:
-		s.maintain(id, func() error {
-			growMemory(int64(len(c.Snapshot)))
-			return s.node.Import(context.Background(), strings.NewReader(c.Snapshot))
-		})
+		s.importSnapshot(id, c.Snapshot)
 	case c.Kind == nodewire.Hold:
 		s.node.Hold(c.Reader, c.Revision)
 		s.send(id, nodewire.Reply{})
@@ -119,6 +120,13 @@ func (s *session) receive(id uint32, message []byte) {
 // maintain runs a call of several steps in the order of the writes. Later ones wait until it has finished.
 func (s *session) maintain(id uint32, run func() error) {
 	s.writes.add(func() { s.reply(id, nil, run(), true) })
+}
+
+func (s *session) importSnapshot(id uint32, snapshot string) {
+	s.maintain(id, func() error {
+		growMemory(int64(len(snapshot)))
+		return s.node.Import(context.Background(), strings.NewReader(snapshot))
+	})
 }
 
 // export replies with a snapshot of the store.

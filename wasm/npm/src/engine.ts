@@ -110,8 +110,7 @@ class Engine implements Connection {
       ...host,
       args: [JSON.stringify(options)],
       imports: (memory) => ({
-        inputSize: () => this.#calls.reduce((size, [, call]) => size + HEADER_BYTES + call.length, 0),
-        readInput: (address: number) => this.#writeCalls(memory(), address >>> 0),
+        readInput: (address: number, capacity: number) => this.#writeCalls(memory(), address >>> 0, capacity),
         writeReply: (id: number, address: number, size: number) => {
           const reply = pooledCopy(new Uint8Array(memory(), address >>> 0, size));
           if (this.#replies.push([id >>> 0, reply]) === 1) later(() => this.#deliverReplies());
@@ -139,7 +138,7 @@ class Engine implements Connection {
       this.#unansweredBytes += call.length;
     }
     if (this.#calls.push([id, call]) > 1) return;
-    const wake = () => (this.#program?.scope.wake as (() => void) | undefined)?.();
+    const wake = () => this.#program?.wake();
     if (++this.#batches % BATCHES_PER_TURN === 0) realEnvironment.setTimeout(wake, 0);
     else later(wake);
   }
@@ -157,11 +156,16 @@ class Engine implements Connection {
     });
   }
 
-  #writeCalls(memory: ArrayBuffer, address: number): void {
+  /** Implements readInput in wasm/node. */
+  #writeCalls(memory: ArrayBuffer, address: number, capacity: number): number {
+    const size = this.#calls.reduce((size, [, call]) => size + HEADER_BYTES + call.length, 0);
+    if (size > capacity) return size;
+
     const bytes = new Uint8Array(memory, address);
     const view = new DataView(memory, address);
     let offset = 0;
     for (const [id, call] of this.#calls.splice(0)) offset = writeMessage(bytes, view, offset, id, call);
+    return size;
   }
 
   #deliverReplies(): void {

@@ -1,4 +1,5 @@
 import { defineGo } from "../modules/go.js";
+import { Timers } from "./timers.ts";
 import { unfaked } from "./unfaked.ts";
 
 /** The sources of time and randomness of a Go program. */
@@ -35,6 +36,11 @@ export interface GoOptions {
 export interface GoProgram {
   /** The program's global object, where it puts the functions that it exports. */
   scope: Record<string, unknown>;
+  /**
+   * Calls the module's export `wake`, which may only make a goroutine runnable, and then runs the program until it is
+   * idle. That is much cheaper than calling a function in `scope`. Never call it from within the program.
+   */
+  wake(): void;
   /** Stops the program at once: its timers are cleared, and it is never resumed. */
   kill(): void;
 }
@@ -58,13 +64,12 @@ class NameDecoder extends TextDecoder {
 /** Starts an instance of a module that Go has compiled, with a global object of its own. */
 export async function startGo(module: WebAssembly.Module, options: GoOptions): Promise<GoProgram> {
   const environment = options.environment ?? realEnvironment;
-  const timers = new Set<unknown>();
-  const clear = (timer: unknown) => timers.delete(timer) && environment.clearTimeout(timer as never);
+  const timers = new Timers(environment);
   let output = "";
   let isRunning = true;
   const kill = () => {
     isRunning = false;
-    timers.forEach(clear);
+    timers.clearAll();
   };
   const exit = (reason: string, cause?: unknown) => {
     if (!isRunning) return;
@@ -74,15 +79,8 @@ export async function startGo(module: WebAssembly.Module, options: GoOptions): P
   const scope: Record<string, unknown> = {
     ...{ Object, Array, Uint8Array, TextEncoder, TextDecoder: NameDecoder },
     ...environment,
-    setTimeout(callback: () => void, milliseconds: number) {
-      const timer = environment.setTimeout(() => {
-        timers.delete(timer);
-        callback();
-      }, milliseconds);
-      timers.add(timer);
-      return timer;
-    },
-    clearTimeout: clear,
+    setTimeout: timers.set.bind(timers),
+    clearTimeout: timers.clear.bind(timers),
     ...options.globals,
   };
   scope.fs = withOutput(scope.fs as FileSystem | undefined, (bytes) => {
@@ -95,20 +93,26 @@ export async function startGo(module: WebAssembly.Module, options: GoOptions): P
   const host = options.imports?.(() => (instance.exports.mem as WebAssembly.Memory).buffer) ?? {};
   const instance: WebAssembly.Instance = await WebAssembly.instantiate(module, { ...go.importObject, host });
 
-  // Every timer and callback enters the program through _resume, and would throw in whichever code has called it.
+  // Every timer and callback enters the program here, and a crash would throw in whichever code has called it.
   const internals = go as unknown as { _resume(): void; _scheduledTimeouts: Map<number, unknown> };
-  const resume = internals._resume.bind(go);
-  internals._resume = () => {
+  const enter = (run: () => void) => {
     try {
-      if (isRunning) resume();
+      if (isRunning) run();
     } catch (error) {
       exit(`the WebAssembly module has crashed: ${error}`, error);
     }
     // Otherwise a timer's callback would resume the program until that has acknowledged it.
     if (!isRunning) internals._scheduledTimeouts.clear();
   };
+  const resume = internals._resume.bind(go);
+  internals._resume = () => enter(resume);
+  const wake = () => {
+    enter(instance.exports.wake as () => void);
+    timers.reuseDuring(internals._resume);
+  };
+
   go.run(instance).catch((error) => exit(`the WebAssembly module has crashed: ${error}`, error));
-  return { scope, kill };
+  return { scope, wake, kill };
 }
 
 /** The functions of Node's `fs` module that take a callback, as far as Go's os package needs them. */
