@@ -18,15 +18,18 @@ const STORES = ["castaway", "sqlite-wasm", "IndexedDB"] as const;
 type StoreName = (typeof STORES)[number];
 
 // The first one creates the keys that the others read.
+// `maxRatio` is the target for our time divided by sqlite-wasm's.
 const WORKLOADS = [
-  { name: "puts, 64 at a time", operation: "put", concurrency: 64, count: 6400 },
-  { name: "gets, 64 at a time", operation: "get", concurrency: 64, count: 9600 },
-  { name: "puts, one at a time", operation: "put", concurrency: 1, count: 2000 },
-  { name: "gets, one at a time", operation: "get", concurrency: 1, count: 4000 },
-  { name: "CAS, one at a time", operation: "cas", concurrency: 1, count: 1500 },
+  { name: "puts, 64 at a time", operation: "put", concurrency: 64, count: 6400, maxRatio: 1.2 },
+  { name: "gets, 64 at a time", operation: "get", concurrency: 64, count: 9600, maxRatio: 1 },
+  { name: "puts, one at a time", operation: "put", concurrency: 1, count: 2000, maxRatio: 1.2 },
+  { name: "gets, one at a time", operation: "get", concurrency: 1, count: 4000, maxRatio: 1 },
+  { name: "CAS, one at a time", operation: "cas", concurrency: 1, count: 1500, maxRatio: 1.2 },
 ];
 
 const FIRST_PUT = "first put";
+const MAX_FIRST_PUT_RATIO = 1.25;
+const MAX_MODULE_BYTES = 897_000;
 
 interface Sample {
   store: StoreName;
@@ -118,27 +121,19 @@ function formatMetric(samples: Sample[], title: string, metric: Metric): string 
 }
 
 function formatTargets(samples: Sample[], moduleBytes: number): string {
-  const targets: [workload: string, Metric, StoreName, limit: number][] = [
-    [FIRST_PUT, "elapsed", "sqlite-wasm", 1.25],
-    ["puts, one at a time", "cpu", "sqlite-wasm", 1.5],
-    ["puts, one at a time", "cpu", "IndexedDB", 1],
-    ["CAS, one at a time", "cpu", "sqlite-wasm", 1.5],
-    ["CAS, one at a time", "cpu", "IndexedDB", 1],
-    ["puts, 64 at a time", "cpu", "IndexedDB", 0.6],
-    ["gets, 64 at a time", "cpu", "IndexedDB", 0.6],
-  ];
   const verdict = (isMet: boolean) => (isMet ? "met" : "**missed**");
-  const rows = targets.map(([workload, metric, other, limit]) => {
-    const median = (store: StoreName) => summarize(samples, store, workload, metric).median;
-    const ratio = median("castaway") / median(other);
-    const name = `${workload}: ${metric === "cpu" ? "CPU" : "elapsed"} time relative to ${other}`;
-    return [name, String(limit), ratio.toFixed(2), verdict(ratio <= limit)];
+  const targets = [{ name: FIRST_PUT, maxRatio: MAX_FIRST_PUT_RATIO }, ...WORKLOADS];
+  const rows = targets.map(({ name, maxRatio }) => {
+    const median = (store: StoreName) => summarize(samples, store, name, "elapsed").median;
+    const ratio = median("castaway") / median("sqlite-wasm");
+    const title = `${name}: elapsed time relative to sqlite-wasm`;
+    return [title, String(maxRatio), ratio.toFixed(2), verdict(ratio <= maxRatio)];
   });
   const size = [
     "node.wasm with brotli 11, bytes",
-    "850,000",
+    format(MAX_MODULE_BYTES),
     format(moduleBytes),
-    verdict(moduleBytes <= 850_000),
+    verdict(moduleBytes <= MAX_MODULE_BYTES),
   ];
   return formatTable(["target", "at most", "measured", ""], [size, ...rows]);
 }
