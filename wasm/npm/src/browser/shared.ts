@@ -85,8 +85,11 @@ export class SharedConnection implements Connection {
   /** Resolves once an owner serves this tab, which may be the tab itself. */
   static async open(setup: SharedOptions, listener: Listener): Promise<SharedConnection> {
     checkStorage();
+    // The download takes longest, so it starts first. Its failure is reported below.
+    const module = setup.module();
+    module.catch(() => {});
     const directory = await findDirectory(setup.name, { create: true });
-    const connection = new SharedConnection(setup, directory, listener);
+    const connection = new SharedConnection(setup, directory, module, listener);
     const welcomed = connection.#nextSession();
     connection.#start().catch((error) => connection.#fail(error));
     // Another tab may serve this one first, but a tab that could not take over must say so now.
@@ -96,12 +99,17 @@ export class SharedConnection implements Connection {
     return connection;
   }
 
-  private constructor(setup: SharedOptions, directory: string, listener: Listener) {
+  private constructor(
+    setup: SharedOptions,
+    directory: string,
+    module: Promise<WebAssembly.Module>,
+    listener: Listener,
+  ) {
     this.#setup = setup;
     this.#names = storeNames(directory);
     this.#client = newClientId(this.#names.channel);
     this.#listener = listener;
-    this.#module = setup.module();
+    this.#module = module;
     this.#announcements = new BroadcastChannel(this.#names.channel);
     this.#channel = new BroadcastChannel(clientName(this.#client));
   }
