@@ -100,7 +100,7 @@ test("a question's address still leads to the lab if it has the lab's parameters
   }
 });
 
-test("castaway.html has the questions too", async ({ page }) => {
+test("castaway.html has the questions too", async ({ page, p }) => {
   await page.goto(`file://${join(root, "bin", "site", "castaway.html")}#learn/questions`);
   await page.getByRole("link", { name: "Can there be two leaders?" }).click();
   await expect(page.locator(".shown .f-member.leader")).toHaveCount(2);
@@ -108,6 +108,17 @@ test("castaway.html has the questions too", async ({ page }) => {
   await page.getByRole("link", { name: "Why an odd number of members?" }).click();
   await expect(caption(page)).toContainText("5 of 5");
   await page.getByRole("link", { name: "Open in the lab" }).click();
+  await expect(page.locator(".stage .f-member.down")).toHaveCount(2);
+
+  // Changing pages reloads this file, but only a real reload should continue a changed question.
+  const lab = page.url();
+  await p.move("S2", "Crash");
+  await page.reload();
+  await expect(page.locator(".stage .f-member.down")).toHaveCount(3);
+  await page.getByRole("link", { name: "Learn" }).click();
+  await page.getByRole("link", { name: "Why an odd number of members?" }).click();
+  await page.getByRole("link", { name: "Open in the lab" }).click();
+  await expect(page).toHaveURL(lab);
   await expect(page.locator(".stage .f-member.down")).toHaveCount(2);
 });
 

@@ -62,3 +62,9 @@ test("each question is answered within 20 seconds of the page's clock", sweep, a
     await p.useTool("Questions");
   }
 });
+
+test("a question's link keeps its parameters", async ({ page, p }) => {
+  await p.open("lab.html#q=failover&hide=scenario&stage=logs");
+  await expect(p.button("Enlarge the cluster")).toBeVisible();
+  await expect(page).toHaveURL(/#q=failover&hide=scenario&stage=logs$/);
+});

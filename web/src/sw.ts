@@ -150,5 +150,7 @@ function redirectToParent(url: string): Response | undefined {
 
   const { search, hash } = new URL(url);
   const params = hash.replace(/^[^&]*/, "");
+  const asksForLab = page === "questions" && hash.length > params.length + 1; // as in questions/NAME.html#q=OTHER
+  if (asksForLab) return Response.redirect(`${root}lab.html${search}${hash}`);
   return Response.redirect(`${root}${page}.html${search}#${name}${params}`);
 }

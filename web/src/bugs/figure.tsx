@@ -15,7 +15,7 @@ export function BugFigure({ page, step }: { page: Page; step: Step }) {
       <State page={page} step={step} />
       {lanes && <LanesFigure lanes={lanes} />}
       {history && (
-        <div class="bug-history">
+        <div>
           <HistoryHeadings history={history} />
           <HistoryFigure history={history} />
         </div>

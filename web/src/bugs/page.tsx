@@ -38,6 +38,9 @@ export function BugPage({ bug, pageOf }: { bug: Narrative; pageOf: (name: string
     >
       <Demo slides={slides} proof={slides.length - 1} otherFigures={otherSlides.map((s) => s.figure)}>
         <RuleSwitch page={page} rule={rule} onPick={setRule} />
+        <p class="visually-hidden" role="status">
+          {page[rule].outcome}
+        </p>
       </Demo>
       <Fix bug={bug} page={page} />
       <Sources bug={bug.name} />

@@ -8,7 +8,7 @@ import {
   RevisionsPicture,
   splitSides,
 } from "../shared/pictures";
-import { docsUrl, pageUrl, questionUrl } from "../shared/site";
+import { docsUrl, pageUrl } from "../shared/site";
 import { isSourcePublic, sourceUrl } from "../shared/source";
 import { Code, Console } from "./code";
 import { NextSteps, Section } from "./section";
@@ -56,7 +56,12 @@ function Lab() {
         Crash members, type etcdctl commands, or turn off a Raft rule. The lab explains what follows, and a
         link replays your run exactly.
       </p>
-      <NextSteps links={{ "Open the lab": pageUrl("lab"), "Watch this run": questionUrl("split-brain") }} />
+      <NextSteps
+        links={{
+          "Open the lab": pageUrl("lab"),
+          "Step through this run": pageUrl("questions", "split-brain"),
+        }}
+      />
     </Section>
   );
 }

@@ -27,14 +27,13 @@ import { Stage } from "./stage";
 import { onStage, pane, phoneQuery, view } from "./state";
 import { Announcer, Story } from "./story";
 import { Task } from "./task";
-import { isShown, reloadOnNewLayout, urlParams } from "./url-params";
+import { isShown, urlParams } from "./url-params";
 
 const ManyRuns = lazy(async () => (await import("./many-runs/many-runs")).ManyRuns);
 
 export function App({ player }: { player: Player }) {
   const hasRun = useComputed(() => player.frame.value !== null).value;
   useEffect(keepFocus, []);
-  useEffect(reloadOnNewLayout, []);
   const startAgain = () => {
     setVisitAside();
     clearAddress();
@@ -70,9 +69,8 @@ function Lab({ player }: { player: Player }) {
   const hasTitle = !hasTabs && !embed;
   const hasStory = isShown("Story") && current !== "Many runs";
   const hasStatusBar = current === "Cluster" || current === "Members";
-  // Without the button that opens them, the rules are visible all the time.
-  const hasRulesButton = hasTitle && hasStatusBar;
-  const hasRules = current !== "Many runs" && shows("Rules") && (showsRules.value || !hasRulesButton);
+  // A phone has a tab for the rules instead of a button, and an embedded lab shows the parts that it was asked for.
+  const hasRules = current !== "Many runs" && shows("Rules") && (showsRules.value || !hasTitle);
 
   return (
     <div class={classes("lab", !hasStory && "wide", embed !== null && "embedded")}>
@@ -91,7 +89,7 @@ function Lab({ player }: { player: Player }) {
             {staged === "Cluster" && isShown("Figure") && <Stage player={player} />}
             {staged === "Logs" && <LogTablePane player={player} />}
             {staged === "Store" && <StorePane player={player} isLarge />}
-            <StatusBar player={player}>{hasRulesButton && <RulesButton player={player} />}</StatusBar>
+            <StatusBar player={player}>{hasTitle && <RulesButton player={player} />}</StatusBar>
             <div class="lower">
               {current === "Members" && <MembersPane player={player} />}
               {current === "Cluster" &&
@@ -148,7 +146,8 @@ function Title({ player, isVisible }: { player: Player; isVisible: boolean }) {
           Back to your run
         </button>
       )}
-      {isVisible && <UndoButton player={player} />}
+      {/* If Undo disappeared here, one more Enter or click would land on "Start over". */}
+      {isVisible && <UndoButton player={player} staysVisible={!isOwn} />}
       {isVisible && !isLive && (canUndo || !isOwn) && (
         <button type="button" class="text" onClick={() => openExample(player, 5)}>
           Start over

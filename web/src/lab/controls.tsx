@@ -110,11 +110,17 @@ export function Controls({ player, hasUndo }: { player: Player; hasUndo: boolean
 }
 
 /** Undoes the last move. It is absent while there is none. */
-export function UndoButton({ player, isCompact = false }: { player: Player; isCompact?: boolean }) {
+export function UndoButton(props: { player: Player; isCompact?: boolean; staysVisible?: boolean }) {
+  const { player, isCompact = false, staysVisible = false } = props;
   const { canUndo, isLive } = useFrame(player, "setup");
-  if (!canUndo || isLive) return null;
+  if (isLive || !(canUndo || staysVisible)) return null;
   return (
-    <button type="button" class={isCompact ? "button" : "text"} onClick={() => undoOrRedo(player, "undo")}>
+    <button
+      type="button"
+      class={isCompact ? "button" : "text"}
+      aria-disabled={!canUndo}
+      onClick={() => canUndo && undoOrRedo(player, "undo")}
+    >
       <Icon name="undo" /> <span class={isCompact ? "visually-hidden" : undefined}>Undo</span>
     </button>
   );

@@ -4,7 +4,6 @@ import { SiteHeader } from "../shared/site-header";
 import { chooseTheme, presenter, type Theme, theme, togglePresenter } from "../shared/theme";
 import { Tabs } from "./controls";
 import { shortcuts } from "./keys";
-import { lazy } from "./lazy";
 import { type Items, MenuButton, type MenuItem, openMenu } from "./menu";
 import { chooseFile, openExample, returnToRun } from "./open";
 import { questionMenu } from "./question-menu";
@@ -37,16 +36,12 @@ export function Header({ player, hasTools }: { player: Player; hasTools: boolean
   );
 }
 
-const ShareExperiment = lazy(async () => (await import("./many-runs/many-runs")).ShareExperiment);
-
 /** Opens the menu that shares what is on the screen, which is either the run or an experiment. */
-function share(player: Player, anchor?: Element): void {
-  if (view.value !== "Many runs") void openShareMenu(player, anchor);
-  else
-    openMenu(
-      { title: "Share this experiment", content: <ShareExperiment player={player} />, items: [] },
-      anchor,
-    );
+async function share(player: Player, anchor?: Element): Promise<void> {
+  if (view.value !== "Many runs") return openShareMenu(player, anchor);
+
+  const manyRuns = await import("./many-runs/many-runs");
+  return manyRuns.openShareMenu(player, anchor);
 }
 
 const show = (name: View) => {

@@ -99,7 +99,17 @@ export function clearAddress(): void {
 
 function setFragment(fragment: string): void {
   if (location.hash !== fragment)
-    history.replaceState(null, "", location.href.replace(/#.*$/, "") + fragment);
+    history.replaceState(visitedState, "", location.href.replace(/#.*$/, "") + fragment);
+}
+
+/** The browser keeps a history entry's state across a reload and Back, but following a link starts without one. */
+const visitedState = "visited";
+
+/** Whether the lab has opened this history entry before. */
+export const isRevisit = () => history.state !== null;
+
+export function markVisited(): void {
+  if (!isRevisit()) history.replaceState(visitedState, "");
 }
 
 /** Opens a run that the address does not lead to, and returns whether that has worked. */
@@ -109,16 +119,25 @@ export async function replaceRun(player: Player, command: Command, source?: stri
   return isOpen;
 }
 
-/** Plays a question from its start, or pauses it at the time `at`. Returns whether there is one of that name. */
-export async function openQuestion(player: Player, name: string, at: number | null = null): Promise<boolean> {
+async function loadQuestion(player: Player, name: string, at: number | null): Promise<boolean> {
   const question = questions.find((q) => q.name === name);
   if (!question) {
     player.notice.value = `There is no question “${name.slice(0, 40)}”.`;
     return false;
   }
+  return openRun(player, { kind: "open", text: question.scenario, ...(at && { time: at }) });
+}
 
-  const isOpen = await openRun(player, { kind: "open", text: question.scenario, ...(at && { time: at }) });
-  if (isOpen && at === null) setFragment(`#q=${name}`);
+/** Plays a question from its start, and puts it into the address. */
+export async function openQuestion(player: Player, name: string): Promise<void> {
+  if (await loadQuestion(player, name, null)) setFragment(`#q=${name}`);
+}
+
+/** Opens the question in the address, and returns whether there is one of that name. */
+export async function openLinkedQuestion(player: Player): Promise<boolean> {
+  const { question, at, showsLogs } = parseUrlParams(location.search, location.hash);
+  const isOpen = await loadQuestion(player, question, at);
+  if (isOpen && showsLogs) onStage.value = "Logs";
   return isOpen;
 }
 

@@ -1,6 +1,6 @@
 import type { IconName } from "../shared/figure/targets";
 import type { Player } from "../shared/player";
-import { docsUrl, questionUrl } from "../shared/site";
+import { docsUrl, pageUrl } from "../shared/site";
 import type { MenuItem, MenuPage } from "./menu";
 import { openQuestion } from "./open";
 import { questions, topics } from "./questions";
@@ -9,7 +9,7 @@ import { questions, topics } from "./questions";
 export function questionItem(player: Player, name: string, icon?: IconName): MenuItem {
   return {
     label: questions.find((q) => q.name === name)?.title ?? name,
-    href: questionUrl(name),
+    href: pageUrl("questions", name),
     run: () => openQuestion(player, name),
     ...(icon && { icon }),
   };

@@ -9,11 +9,12 @@ import { App } from "./app";
 import { typed } from "./command-line";
 import { handleKey } from "./keys";
 import { LiveCluster } from "./live-cluster";
-import { openExample, openLink, openQuestion, openRun, resume } from "./open";
+import { isRevisit, markVisited, openExample, openLink, openLinkedQuestion, openRun, resume } from "./open";
 import { questions } from "./questions";
 import { hasGoals, lastVisit, type SavedVisit, savedVisits, startAutosave } from "./saved-visit";
 import { onStage, storeMember, type View, view } from "./state";
-import { parseUrlParams, urlParams } from "./url-params";
+import { hasNewLayout, parseUrlParams, urlParams } from "./url-params";
+
 export function startLab(root: HTMLElement): void {
   const player = new Player();
   applyTheme();
@@ -41,14 +42,18 @@ export function startLab(root: HTMLElement): void {
 
   // Pasting a link into the address bar changes only the fragment, so the page does not reload.
   addEventListener("hashchange", () => {
-    const { link, live, question, attack, at } = parseUrlParams(location.search, location.hash);
-    if (question !== "") void openQuestion(player, question, at);
+    if (hasNewLayout()) return location.reload();
+
+    markVisited();
+    const { link, live, question, attack } = parseUrlParams(location.search, location.hash);
+    if (question !== "") void openLinkedQuestion(player);
     if (attack !== "") void openExample(player, attack);
     if (link !== "") void openLink(player);
     if (live !== "") void new LiveCluster(player, live).open();
   });
   startAutosave(player);
   void openFirstRun(player).then(() => {
+    markVisited();
     performance.mark("first-frame");
     registerServiceWorker();
   });
@@ -80,7 +85,7 @@ async function openAddress(player: Player, saved: SavedVisit | undefined): Promi
     // Somebody who follows the link wants to see the answer, even if they have changed this question before.
     const origin = questions.find((q) => q.name === question)?.scenario;
     const goesOn = saved?.visit.isChanged && saved.visit.origin === origin && isRevisit();
-    return (goesOn && (await resume(player, saved))) || openQuestion(player, question, at);
+    return (goesOn && (await resume(player, saved))) || openLinkedQuestion(player);
   }
 
   const response = file ? await fetch(new URL("run.scenario", document.baseURI)) : null;
@@ -95,10 +100,4 @@ async function openAddress(player: Player, saved: SavedVisit | undefined): Promi
   return file
     ? openRun(player, { kind: "open", text, ...(at && { time: at }) }, "The file")
     : openLink(player);
-}
-
-/** Whether this page load is a reload or a back/forward navigation. */
-function isRevisit(): boolean {
-  const [visit] = performance.getEntriesByType("navigation");
-  return visit instanceof PerformanceNavigationTiming && visit.type !== "navigate";
 }

@@ -93,13 +93,11 @@ function parseDuration(text: string): number | null {
 export const urlParams: UrlParams =
   typeof location === "undefined" ? parseUrlParams("", "") : parseUrlParams(location.search, location.hash);
 
-/** Reloads the page if a link that's pasted into the address bar asks for other parts or keys, which are set only once. */
-export function reloadOnNewLayout(): void {
+/** Whether the address now asks for another layout than the one that the lab has read when it started. */
+export function hasNewLayout(): boolean {
   const layoutOf = ({ embed, hideScenario, shortcuts }: UrlParams) =>
     JSON.stringify([embed, hideScenario, shortcuts]);
-  addEventListener("hashchange", () => {
-    if (layoutOf(parseUrlParams(location.search, location.hash)) !== layoutOf(urlParams)) location.reload();
-  });
+  return layoutOf(parseUrlParams(location.search, location.hash)) !== layoutOf(urlParams);
 }
 
 /** Whether the page has a part. Only an embedded one lacks any. */

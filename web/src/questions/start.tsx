@@ -1,8 +1,9 @@
 import { loadRecordings } from "../articles/recordings";
 import { startArticles } from "../articles/start";
+import { isSingleFile } from "../engine/load";
 import type { Page } from "../engine/question-page";
 import { questions } from "../lab/questions";
-import { isLabAddress, pageUrl, prerenderedSubpage } from "../shared/site";
+import { currentSubpage, isLabAddress, pageUrl } from "../shared/site";
 import { QuestionPage, relatedQuestions } from "./page";
 
 /** wasm/internal/questionpage writes these files during the build. */
@@ -11,8 +12,9 @@ const recordings = import.meta.glob<Page>("../../engine/questions/*.json", { imp
 export function startQuestions(root: HTMLElement): void {
   // Links such as questions/NAME.html?embed=cluster ask for the question in the lab.
   const { search, hash } = location;
-  if (prerenderedSubpage() && isLabAddress(search, hash)) {
-    location.replace(`${pageUrl("lab")}${search}${hash || `#q=${prerenderedSubpage()}`}`);
+  if (!isSingleFile() && isLabAddress(search, hash)) {
+    const fragment = isLabAddress("", hash) ? hash : `#q=${currentSubpage("questions")}`;
+    location.replace(`${pageUrl("lab")}${search}${fragment}`);
     return;
   }
 

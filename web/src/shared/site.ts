@@ -54,12 +54,10 @@ export function pageUrl(to: Page, item = ""): string {
   return `${base}${to === "front" ? "" : `${to}.html`}${item && `#${item}`}`;
 }
 
-export const questionUrl = (name: string) => pageUrl("questions", name);
-
 /** Returns the URL for a link in a lesson's Markdown. A link to the file of a question or a task opens its page. */
 export function linkUrl(link: string): string {
   const question = /^\.\..*\/questions\/([\w-]+)\.scenario$/.exec(link)?.[1];
-  if (question) return questionUrl(question);
+  if (question) return pageUrl("questions", question);
 
   const task = /^\.\..*\/exercises\/(cas-[\w-]+)\.task$/.exec(link)?.[1];
   return task ? pageUrl("lessons", task) : link;

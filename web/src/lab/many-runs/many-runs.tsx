@@ -24,7 +24,7 @@ import { SummaryTable } from "./table";
 import { VariantEditor } from "./variant-editor";
 
 // The Share menu loads its content from here, so that the view stays one download.
-export { ShareExperiment } from "./sharing";
+export { openShareMenu } from "./sharing";
 
 keepOffline(import.meta.url);
 

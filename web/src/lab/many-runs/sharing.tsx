@@ -1,12 +1,10 @@
 import { render } from "preact";
-import { useEffect, useState } from "preact/hooks";
-import type { Response } from "../../engine/many-runs";
 import { downloadBlob, downloadText } from "../../shared/download";
 import { exportPng } from "../../shared/export-image";
 import type { Player } from "../../shared/player";
 import { DotPlot } from "../../shared/plot/dot-plot";
 import { layOut, type PlotData } from "../../shared/plot/layout";
-import { closeMenu, Item } from "../menu";
+import { openMenu } from "../menu";
 import { CopyField, shareUrl } from "../share";
 import { urlParams } from "../url-params";
 import type { Experiment } from "./experiment";
@@ -45,30 +43,29 @@ async function saveImage(heading: string, data: PlotData): Promise<void> {
   }
 }
 
-/** The content of the Share menu in this view: the experiment as a link, and its plot as an image. */
-export function ShareExperiment({ player }: { player: Player }) {
+/** Opens the menu that shares the experiment as a link, and its plot as an image. */
+export async function openShareMenu(player: Player, anchor?: Element): Promise<void> {
   const experiment = current.value;
-  const [link, setLink] = useState<Response>();
-  useEffect(() => void experiment?.call({ kind: "share" }).then(setLink), [experiment]);
-  if (!experiment || !link) return <p class="soft">Making the link …</p>;
+  if (!experiment) return;
 
   const { seeds } = experiment;
-  const url = `${shareUrl(link.text ?? "", 0, urlParams.hideScenario)}&measure=${measure.value.name}&seeds=${seeds}`;
-  const data = { rows: experiment.rows(measure.value.name), measure: measure.value, seeds };
-  const save = () => {
-    closeMenu();
-    saveImage(describeScenario(experiment.outline.value).heading, data).catch(() => {
+  const { text = "", problem } = await experiment.call({ kind: "share" });
+  const url = `${shareUrl(text, 0, urlParams.hideScenario)}&measure=${measure.value.name}&seeds=${seeds}`;
+  const content = problem ? (
+    <p class="problem">{problem.text}</p>
+  ) : (
+    <CopyField text={url} label="Copy the link" hint="it reproduces exactly these runs" />
+  );
+
+  const rows = () => experiment.rows(measure.value.name);
+  const save = () =>
+    saveImage(describeScenario(experiment.outline.value).heading, {
+      rows: rows(),
+      measure: measure.value,
+      seeds,
+    }).catch(() => {
       player.notice.value = "The image can't be saved.";
     });
-  };
-  return (
-    <>
-      {link.problem ? (
-        <p class="problem">{link.problem.text}</p>
-      ) : (
-        <CopyField text={url} label="Copy the link" hint="it repeats exactly these runs" />
-      )}
-      {data.rows.length > 0 && <Item item={{ label: "Save the plot as PNG", run: save }} onPick={save} />}
-    </>
-  );
+  const items = [rows().length > 0 && { label: "Save the plot as PNG", run: save }];
+  openMenu({ title: "Share this experiment", content, items }, anchor);
 }
