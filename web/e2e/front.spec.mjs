@@ -52,25 +52,6 @@ test("front page: its figure works on a slide, by keyboard and without motion", 
   await p.runUntilShown(".state", "Every member has pizza.");
 });
 
-test("front page: the picture of two leaders is a moment of the run that it links to", async ({
-  page,
-  p,
-}) => {
-  await p.openFront();
-  const picture = await page.locator(".split .f-scene > svg").getAttribute("aria-label");
-  await page.getByRole("link", { name: "Watch this run" }).click();
-  await page.locator(".step.future").first().waitFor();
-
-  // The lab says more about each member than the picture does.
-  const pattern = picture.replaceAll(/[,.] /g, "[^S]*");
-  expect(pattern).toContain("tacos");
-  p.frameTime = 100;
-  await p.runUntil(
-    (text) => RegExp(text).test(document.querySelector(".stage .f-scene > svg").ariaLabel),
-    pattern,
-  );
-});
-
 test("URLs with lab parameters redirect from the front page to the lab", async ({ page }) => {
   for (const rest of ["?embed=cluster", "#at=1s", "#embed=timeline"]) {
     await page.goto("about:blank");

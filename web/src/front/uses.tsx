@@ -1,13 +1,7 @@
-import type { Cluster } from "../engine/play";
-import { Scene } from "../shared/figure/scene";
-import {
-  CompareAndSwapPicture,
-  ElectionPicture,
-  membersWith,
-  Person,
-  RevisionsPicture,
-  splitSides,
-} from "../shared/pictures";
+import splitBrain from "../../engine/questions/split-brain.json";
+import type { Page, Still } from "../engine/question-page";
+import { ClusterStill } from "../questions/figure";
+import { CompareAndSwapPicture, ElectionPicture, RevisionsPicture } from "../shared/pictures";
 import { docsUrl, pageUrl } from "../shared/site";
 import { isSourcePublic, sourceUrl } from "../shared/source";
 import { Code, Console } from "./code";
@@ -28,26 +22,13 @@ export function Uses() {
   );
 }
 
-/** A moment of the question "Can there be two leaders?". e2e/front.spec.mjs finds it in the lab's run. */
-const twoLeaders: Cluster = {
-  members: [
-    ...membersWith(["leader", "follower"], { term: 1 }),
-    ...membersWith(["leader", "follower", "follower"], { firstId: 3, term: 2, dish: "tacos" }),
-  ],
-  sides: splitSides,
-};
-
 function Lab() {
+  const page = splitBrain as Page;
+  const still = page.stills[page.proof] as Still;
   const proof = (
     <figure class="tile split">
-      <figcaption>S1 and S3 both lead, but only S3 can commit.</figcaption>
-      <Person name="Ann" tone="request" mood="calm">
-        waits for S1
-      </Person>
-      <Scene cluster={twoLeaders} now={0} />
-      <Person name="Bob" tone="yes" mood="happy">
-        was told OK
-      </Person>
+      <figcaption>{still.headline}</figcaption>
+      <ClusterStill still={still} />
     </figure>
   );
   return (

@@ -12,14 +12,18 @@ export function QuestionFigure({ still, isAboutStore }: { still: Still; isAboutS
   return (
     <>
       <p class="demo-headline">{headline}</p>
-      {isAboutStore ? <RevisionsFigure revisions={revisions} lanes={readers} /> : <Cluster still={still} />}
+      {isAboutStore ? (
+        <RevisionsFigure revisions={revisions} lanes={readers} />
+      ) : (
+        <ClusterStill still={still} />
+      )}
       {leases && <LanesFigure lanes={leases} />}
       {isAboutStore && lines && <Commands lines={lines} />}
     </>
   );
 }
 
-function Cluster({ still: { at, cluster, messages, statuses = [] } }: { still: Still }) {
+export function ClusterStill({ still: { at, cluster, messages, statuses = [] } }: { still: Still }) {
   const connections = ({ router }: SceneLayout) => {
     const curves = statuses.flatMap(({ client, member }) => [router.route(client, `S${member}`, 0)]);
     return <path class="f-client-line" d={curves.map((curve) => curve && pathOf(curve)).join("")} />;

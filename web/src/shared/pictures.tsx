@@ -27,10 +27,10 @@ export function ClusterPicture(props: Size & { cluster: Cluster; messages?: Mess
   );
 }
 
-/** Returns consecutive members with these roles. They're all in the same term and have the same dish for lunch. */
-export function membersWith(roles: Role[], { firstId = 1, term = 0, dish = "" } = {}): Member[] {
+/** Returns members with these roles. They're all in the same term and have the same dish for lunch. */
+export function membersWith(roles: Role[], { term = 0, dish = "" } = {}): Member[] {
   const pair = dish && { pair: { key: lunchKey, value: dish, text: dish } };
-  return roles.map((role, i) => ({ id: firstId + i, name: `S${firstId + i}`, role, term, ...pair }));
+  return roles.map((role, i) => ({ id: i + 1, name: `S${i + 1}`, role, term, ...pair }));
 }
 
 export function ElectionPicture() {
@@ -39,18 +39,7 @@ export function ElectionPicture() {
   return <ClusterPicture cluster={{ members }} messages={votes} width={340} height={196} />;
 }
 
-/** A partition that cuts off S1 and S2. */
-export const splitSides = [
-  { members: [1, 2], running: 2, voters: 5, hasQuorum: false },
-  { members: [3, 4, 5], running: 3, voters: 5, hasQuorum: true },
-];
-
-export function Person(props: {
-  name: string;
-  tone: Tone;
-  mood: "calm" | "happy" | "paused";
-  children: string;
-}) {
+function Person(props: { name: string; tone: Tone; mood: "calm" | "happy"; children: string }) {
   return (
     <span class={`person f-tone ${props.tone}`}>
       <Face mood={props.mood} />

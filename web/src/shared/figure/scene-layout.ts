@@ -100,7 +100,7 @@ function stageCards(stageWidth: number, isStill: boolean) {
   const isNarrow = stageWidth < narrowStage;
   const hasFaces = !(isStill && isNarrow);
   const fontSize = isStill && hasFaces ? 15 : 12.5;
-  const width = isNarrow ? Math.min(220, stageWidth / 2 - 4) : isStill ? 192 : 176;
+  const width = isNarrow ? Math.min(220, Math.max(0, stageWidth / 2 - 4)) : isStill ? 192 : 176;
   const height = isStill ? cardHeight(1, fontSize, hasFaces) : isNarrow ? 66 : 88;
   return { card: { width, height }, fontSize, hasFaces };
 }
