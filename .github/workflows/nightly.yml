@@ -22,6 +22,7 @@ jobs:
           - part: fuzz
             args: --for 1h --out bin/campaign
           - part: vulncheck
+          - part: findings
           - part: next-go
           - part: newest
             args: -timeout 1h # so that a hang prints its stacks before the job is killed

@@ -17,7 +17,7 @@ func TestRaftCommit(t *testing.T) {
 	replaceLeader(t, func(transport *raft.InmemTransport) raft.Transport { return transport })
 }
 
-// Applying the limit from rule 5 of the Raft paper's Figure 2 to each request removes the bug.
+// Applying the limit from rule 5 of the Raft paper's Figure 2 to each request outside the pipeline removes the bug.
 func TestRaftCommitControl(t *testing.T) {
 	replaceLeader(t, func(transport *raft.InmemTransport) raft.Transport { return limitingTransport{transport} })
 }
