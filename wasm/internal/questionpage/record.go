@@ -37,6 +37,9 @@ func Record(text string, awaitIdle func()) (*Page, error) {
 		page.Stills = append(page.Stills, still)
 	}
 	page.Stills[proofIndex].Headline = proof.Caption
+	if isInProgress(&frames[proofIndex]) {
+		page.Stills[proofIndex+1].Title += " (continued)"
+	}
 	return page, addLeases(page.Stills, sc)
 }
 

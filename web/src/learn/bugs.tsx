@@ -44,6 +44,7 @@ function Symptom({ title, bugs }: { title: string; bugs: Narrative[] }) {
         {bugs.map((bug) => (
           <li key={bug.name}>
             <a href={pageUrl("bugs", bug.name)}>{bug.title}</a> <span>{bug.summary}</span>
+            <small>{sources[bug.name]?.map((source) => source.name).join(" · ")}</small>
           </li>
         ))}
       </ul>
