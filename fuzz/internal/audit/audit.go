@@ -18,22 +18,15 @@ import (
 // StoreIsConsistent is the property that Check checks.
 const StoreIsConsistent linearize.PropertyName = "StoreIsConsistent"
 
-// The replay covers the first maxRequests of a run, or fewer once they add up to maxRequestBytes, because it keeps
-// several copies of the store.
-const maxRequests, maxRequestBytes = 300, 4 << 20
+// maxRequests is how many of a run's first requests are replayed.
+const maxRequests = 300
+
+// batchBytes is the total size of requests after which a replay starts over with an empty store. It bounds the memory
+// of the replay, which keeps several copies of the store.
+const batchBytes = 4 << 20
 
 // Check audits the finished run w. It returns the violated property, or nil.
 func Check(w *raftsim.World) *linearize.Property {
-	var requests []kv.Request
-	var encoded []byte
-	for i := 0; i < min(w.Record().NumOps(), maxRequests) && len(encoded) < maxRequestBytes; i++ {
-		r := w.Record().Op(i).Request
-		if _, isAuth := r.(kv.AuthRequest); !isAuth { // the replay has no callers
-			requests = append(requests, r)
-			encoded = kv.AppendRequest(encoded, r)
-		}
-	}
-
 	c := w.Config()
 	if c.Benign { // its scenario has no seed
 		c.Seed = 0
@@ -41,12 +34,23 @@ func Check(w *raftsim.World) *linearize.Property {
 
 	err := cmp.Or(checkMembers(w), checkSilence(w))
 	if err == nil {
-		err = Replay(c.Seed, requests, machine.DefaultConfig(1))
+		err = Replay(c.Seed, requestsToReplay(w), machine.DefaultConfig(1))
 	}
 	if err == nil {
 		return nil
 	}
 	return &linearize.Property{Name: StoreIsConsistent, Result: linearize.Violated, Checked: 1, Reason: err.Error()}
+}
+
+// requestsToReplay returns the first maxRequests of w, except for those that manage authentication.
+func requestsToReplay(w *raftsim.World) (requests []kv.Request) {
+	for i := range min(w.Record().NumOps(), maxRequests) {
+		r := w.Record().Op(i).Request
+		if _, isAuth := r.(kv.AuthRequest); !isAuth { // the replay has no callers
+			requests = append(requests, r)
+		}
+	}
+	return requests
 }
 
 // checkMembers checks the invariants of the members that are up.
@@ -76,9 +80,24 @@ func Replay(seed uint64, requests []kv.Request, config machine.Config) (err erro
 		a.begin(r)
 		a.checkRequest(r)
 	}
-	a.replayMachine(requests, config)
-	a.replayWatches(requests, config)
+	for _, batch := range splitIntoBatches(requests) {
+		a.replayMachine(batch, config)
+		a.replayWatches(batch, config)
+	}
 	return nil
+}
+
+// splitIntoBatches returns at least one batch, and begins another whenever the last one has reached batchBytes.
+func splitIntoBatches(requests []kv.Request) (batches [][]kv.Request) {
+	start, size := 0, 0
+	for i, r := range requests {
+		if size >= batchBytes {
+			batches = append(batches, requests[start:i])
+			start, size = i, 0
+		}
+		size += kv.MaxEncodedSize(r)
+	}
+	return append(batches, requests[start:])
 }
 
 // auditor makes the random choices of a replay, and ends it at the first failure.

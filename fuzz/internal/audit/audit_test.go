@@ -1,6 +1,7 @@
 package audit_test
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -77,6 +78,31 @@ func TestReplayFindsWrongRules(t *testing.T) {
 		if err == nil {
 			t.Errorf("%s is not noticed", name)
 		}
+	}
+}
+
+// The replay notices a wrong rule even if only a request after several batches of large values breaks it.
+func TestReplayContinuesAfterLargeValues(t *testing.T) {
+	const puts = 9
+	c, err := fuzz.Parse(fmt.Sprintf("castaway 1\nmembers 1\n"+
+		"client A register r writes 100%% value-size 1MiB requests %d\nrun 5s", puts))
+	if err != nil {
+		t.Fatal(err)
+	}
+	requests := audit.RequestsToReplay(c.Replay(func(w *raftsim.World) { w.RunUntil(c.Length) }))
+	if len(requests) != puts {
+		t.Fatalf("%d requests are replayed, want %d", len(requests), puts)
+	}
+
+	read := kv.RangeRequest{Span: kv.Span{Key: "r"}}
+	requests = append(requests, kv.TxnRequest{Success: []kv.Request{read, read}})
+	config := machine.DefaultConfig(1)
+	if err := audit.Replay(1, requests, config); err != nil {
+		t.Errorf("with the right limits: %v", err)
+	}
+	config.Limits.TxnOps = 1
+	if audit.Replay(1, requests, config) == nil {
+		t.Error("the wrong limit is not noticed")
 	}
 }
 

@@ -10,6 +10,9 @@
 //   - Snapshots, histories, hashes and estimates of cost agree with each other.
 //   - Many watchers with all options receive exactly their events, however slowly their streams are read.
 //
+// The replay covers the first 300 requests of a run. To bound its memory, it starts over with an empty store and model
+// after every 4 MiB of requests, so it can't find a bug that only appears in a store built from more than that.
+//
 // The property tests of the store call [Replay] with random requests.
 //
 // The result depends only on the run, so a finding is an ordinary scenario that can be shrunk. The choices around a

@@ -1,3 +1,6 @@
 package audit
 
-var CheckSilence = checkSilence
+var (
+	CheckSilence     = checkSilence
+	RequestsToReplay = requestsToReplay
+)
