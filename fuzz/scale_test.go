@@ -64,7 +64,7 @@ func TestLargeValuesAreShared(t *testing.T) {
 	}
 }
 
-// A restart doesn't decode the records of all earlier restarts again.
+// Once the WAL is long, a restart doesn't decode the records of all earlier restarts again.
 func TestRestartsAllocateLinearly(t *testing.T) {
 	allocated := func(n int) float64 {
 		_, before := memoryStats()
@@ -72,8 +72,9 @@ func TestRestartsAllocateLinearly(t *testing.T) {
 		_, after := memoryStats()
 		return after - before
 	}
-	if ratio := allocated(800) / allocated(100); ratio > 12 {
-		t.Errorf("8 times the restarts allocate %.1f times as much", ratio)
+	// Quadratic growth would be a factor of 16.
+	if ratio := allocated(3200) / allocated(800); ratio > 6 {
+		t.Errorf("4 times the restarts allocate %.1f times as much", ratio)
 	}
 }
 

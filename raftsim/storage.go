@@ -51,7 +51,8 @@ func (w *World) persist(h *host, e *replica.Effects) {
 	}
 }
 
-// largeEntries returns the data of the entries that e appends to the log of n, if it spans several sectors.
+// largeEntries returns the data of each entry that e appends to the log of n, omitting entries smaller than a few
+// sectors.
 func largeEntries(n replica.Core, e *replica.Effects) (list []string) {
 	const minBytes = 4 * disk.SectorSize
 	if !slices.ContainsFunc(e.Write, func(r wal.Encoded) bool { return len(r.Data) >= minBytes }) {

@@ -11,15 +11,42 @@ import (
 	"github.com/castaway-kv/castaway/replica/wal"
 )
 
+// startRecords returns the WAL of a member that has restarted until the WAL reached minBytes, and its next record.
+func startRecords(minBytes int) (records [][]byte, next []byte) {
+	var w wal.Writer
+	next = w.Append(raft.Base{Snapshot: raft.Snapshot{Members: members}}).Data
+	for size := 0; size < minBytes; {
+		records = append(records, next)
+		size += len(next)
+		w.Synced(w.Number())
+		next = w.AppendStart(raft.Incarnation(len(records))).Data
+	}
+	return records, next
+}
+
+// openedStorage returns a storage from which a member has started once.
+func openedStorage(t *testing.T, records [][]byte) *Storage {
+	t.Helper()
+	s := storageWith(t, records...)
+	s.BeginSync(LogDir)
+	s.EndSync(LogDir)
+	if _, _, err := s.Open(memberConfig()); err != nil {
+		t.Fatal(err)
+	}
+	return s
+}
+
+// Short runs must exercise the recovery that a server uses.
+func TestShortLogIsReadAgain(t *testing.T) {
+	records, _ := startRecords(minCachedBytes)
+	if s := openedStorage(t, records[:len(records)-1]); s.extendReplay() != nil {
+		t.Error("the replay of a short WAL continues")
+	}
+}
+
 // Whatever happens to the disk between two starts, the second finds the same as it would without the first.
 func TestReplayFollowsTheDisk(t *testing.T) {
-	var w wal.Writer
-	r := [][]byte{w.Append(raft.Base{Snapshot: raft.Snapshot{Members: members}}).Data}
-	for i := range raft.Incarnation(20) {
-		w.Synced(w.Number())
-		r = append(r, w.AppendStart(i+1).Data)
-	}
-	old, next := r[:20], r[20]
+	old, next := startRecords(minCachedBytes)
 	name, size := segmentName(1), int64(len(bytes.Join(old, nil)))
 
 	for description, test := range map[string]struct {
@@ -30,7 +57,7 @@ func TestReplayFollowsTheDisk(t *testing.T) {
 		"a crash":              {func(s *Storage) { s.Crash(func(int) bool { return true }, nil) }, true},
 		"a record":             {func(s *Storage) { _ = s.Append(name, next) }, true},
 		"a torn record":        {func(s *Storage) { _ = s.Append(name, next[:20]) }, false},
-		"a segment":            {func(s *Storage) { _ = s.Append(segmentName(21), next) }, false},
+		"a segment":            {func(s *Storage) { _ = s.Append(segmentName(uint64(len(old)+1)), next) }, false},
 		"an early flipped bit": {func(s *Storage) { s.FlipBit(name, 8*disk.SectorSize) }, false},
 		"a late flipped bit":   {func(s *Storage) { s.FlipBit(name, 8*size-1) }, false},
 		"an unreadable sector": {func(s *Storage) { s.MakeUnreadable(name, 1) }, false},
@@ -38,13 +65,7 @@ func TestReplayFollowsTheDisk(t *testing.T) {
 		"a wipe":               {func(s *Storage) { s.Wipe() }, false},
 	} {
 		t.Run(description, func(t *testing.T) {
-			s := storageWith(t, old...)
-			s.BeginSync(LogDir)
-			s.EndSync(LogDir)
-			if _, _, err := s.Open(memberConfig()); err != nil {
-				t.Fatal(err)
-			}
-
+			s := openedStorage(t, old)
 			test.change(s)
 			if continues := s.extendReplay() != nil; continues != test.continues {
 				t.Errorf("the replay continues: %t, want %t", continues, test.continues)

@@ -22,7 +22,7 @@ type Storage struct {
 	// Read-only copies of the disk, for the fault that rolls a member back to an old backup: savedCopy is the backup,
 	// and beforeRevert is the state just before the rollback, kept so that the rollback can be undone.
 	savedCopy, beforeRevert *disk.Disk
-	// lastReplay is the last reading of the WAL that found no damage, or nil.
+	// lastReplay is the last reading of the WAL if that was long and undamaged, and otherwise nil.
 	lastReplay *replay
 }
 
