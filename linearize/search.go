@@ -13,9 +13,10 @@ import (
 // searchNodeBytes is the approximate size of a searchNode with a small state, including its entry in search.visited.
 const searchNodeBytes = 256
 
-// bytesPerOrderedOp is the memory that a search may use on top of budget.MaxSearchBytes for each operation in its
-// longest order. A history that needs no backtracking therefore stays within the limit, however long it is.
-const bytesPerOrderedOp = 2 << 10
+// maxExemptBytesPerOp limits the memory of the longest order that doesn't count toward budget.MaxSearchBytes, as an
+// average over its operations. That is enough for the states of the built-in models, which share most of their memory,
+// but it still stops a search whose nodes keep growing, as with thousands of timed-out operations.
+const maxExemptBytesPerOp = 2 << 10
 
 // opsPerTable is the number of consecutive operations whose nodes share a table in search.visited.
 const opsPerTable = 256
@@ -53,6 +54,8 @@ type searchNode[S any] struct {
 	firstReturn int64
 	// tried counts the candidates that need not be tried any more.
 	tried int
+	// pathBytes is the estimated size of this node and its ancestors.
+	pathBytes int64
 	// sameHash is the previous node with the same hash, or nil.
 	sameHash *searchNode[S]
 }
@@ -104,9 +107,11 @@ func (s *search[S, I, O]) progress() int {
 	return s.orderedOps(s.deepest.order) + len(s.deepest.candidates)
 }
 
-// isOutOfMemory reports whether the nodes have outgrown the memory limit.
+// isOutOfMemory reports whether the nodes have outgrown the memory limit. Those on the path to s.deepest are exempt, so
+// that a history that needs no backtracking gets a verdict however long it is.
 func (s *search[S, I, O]) isOutOfMemory() bool {
-	return s.bytes > budget.MaxSearchBytes+bytesPerOrderedOp*int64(s.orderedOps(s.deepest.order))
+	exempt := min(s.deepest.pathBytes, maxExemptBytesPerOp*int64(s.orderedOps(s.deepest.order)))
+	return s.bytes-exempt > budget.MaxSearchBytes
 }
 
 // run searches for up to maxSteps. The result is Undecided if those, the check's budget or the memory run out.
@@ -174,13 +179,14 @@ func (s *search[S, I, O]) visit(parent *searchNode[S], k int, state S) *searchNo
 		}
 	}
 
+	// Each candidate is an int32 of 4 bytes.
+	bytes := int64(searchNodeBytes + s.size(state) + 4*len(candidates))
 	node := &searchNode[S]{
-		state: state, order: parent.order.extend(s.ops[chosen]), parent: parent,
+		state: state, order: parent.order.extend(s.ops[chosen]), parent: parent, pathBytes: parent.pathBytes + bytes,
 		candidates: slices.Clone(candidates), called: called, firstReturn: firstReturn, sameHash: first,
 	}
 	table[hash] = node
-	// Each candidate is an int32 of 4 bytes.
-	s.bytes += int64(searchNodeBytes + s.size(state) + 4*len(candidates))
+	s.bytes += bytes
 	if node.order.length() > s.deepest.order.length() {
 		s.deepest = node
 	}

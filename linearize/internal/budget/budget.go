@@ -8,7 +8,7 @@ const (
 	// YieldInterval is the number of steps between two calls of Poll. Other goroutines get to run at the same
 	// interval, because WebAssembly never preempts.
 	YieldInterval = 256
-	// MaxSearchBytes limits the estimated memory of one depth-first search, apart from an allowance for long orders.
+	// MaxSearchBytes limits the estimated memory of one depth-first search, not counting its longest order.
 	MaxSearchBytes = 256 << 20
 )
 
