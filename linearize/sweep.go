@@ -428,7 +428,7 @@ func (s *sweep[S, I, O]) remainingSegment(partitionSize int) *segment[S] {
 }
 
 // reportViolation stores in v that operation s.stuck can't be linearized. The message lists possibleStates, the states
-// that the operation could have observed, if they are known and none of them allows its response.
+// that the operation could have observed, if they are known, print differently, and all rule out its response.
 func (s *sweep[S, I, O]) reportViolation(v *Verdict, possibleStates []S) {
 	longest := s.checkpoint.last
 	for _, c := range s.configs {
@@ -449,7 +449,12 @@ func (s *sweep[S, I, O]) reportViolation(v *Verdict, possibleStates []S) {
 			// Its effect contradicts another response, as with two swaps from one value. The states explain nothing.
 			return
 		}
-		texts = append(texts, formatState(state))
+
+		text := formatState(state)
+		if slices.Contains(texts, text) {
+			return // large states are abbreviated, which can hide how they differ
+		}
+		texts = append(texts, text)
 	}
 	if len(texts) > 0 {
 		v.Reason = s.describeOp(s.stuck) + " can't be right: between its call and its return the state could only be " +

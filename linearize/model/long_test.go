@@ -156,6 +156,36 @@ func TestLongHistoriesWithOneOrder(t *testing.T) {
 	}
 }
 
+// The reason for a stale read lists the possible states only if the reader can tell them apart.
+func TestReasonOmitsIndistinguishableStates(t *testing.T) {
+	for keys, wantsStates := range map[int64]bool{2: true, 90: false, 150: false} {
+		h := times(keys, func(i int64) history.Entry { return history.Entry{F: "write", Key: fmt.Sprint(i), Value: i} })
+		key := fmt.Sprint(keys - 1)
+		h = sequential(append(h,
+			history.Entry{F: "write", Key: key, Value: int64(-1)},
+			history.Entry{F: "write", Key: key, Value: int64(-2)},
+			history.Entry{
+				F:      "txn",
+				Value:  []any{[]any{"r", int64(0), nil}, []any{"r", keys - 1, nil}},
+				Result: []any{[]any{"r", int64(0), int64(0)}, []any{"r", keys - 1, keys - 1}},
+			},
+		))
+		// The two writes are concurrent.
+		h[keys+1].Client = 1
+		h[keys+1].Call = h[keys].Call
+
+		m, _ := model.Find("multi-register")
+		p, err := m.Prepare(h, model.Options{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		v := p.Check(linearize.Options{})
+		if v.Result != linearize.Violation || strings.Contains(v.Reason, "could only be") != wantsStates {
+			t.Errorf("with %d keys: got %v, want a violation that lists the states: %t", keys, v, wantsStates)
+		}
+	}
+}
+
 // BenchmarkOneOrder checks histories whose state keeps growing, and explains the violations.
 func BenchmarkOneOrder(b *testing.B) {
 	for _, g := range growingHistories {
