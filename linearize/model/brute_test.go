@@ -136,6 +136,17 @@ func randomText(r *rand.Rand) (string, any) {
 	return f, []string{"a", "b"}[r.IntN(2)]
 }
 
+// randomUnevenText generates appends that can add up to the same text in different ways.
+func randomUnevenText(functions ...string) func(*rand.Rand) (string, any) {
+	return func(r *rand.Rand) (string, any) {
+		f := functions[r.IntN(len(functions))]
+		if f == "get" {
+			return f, nil
+		}
+		return f, []string{"", "a", "b", "ab", "ba", "aab"}[r.IntN(6)]
+	}
+}
+
 func applyCounter(s []any, e *history.Entry) ([]any, any, bool) {
 	n := s[0].(int64)
 	if e.F == "read" {
@@ -291,6 +302,7 @@ var naiveModels = []naiveModel{
 	{"append-kv", nil, singles(""), randomText, applyText},
 	{"append-kv", []string{"ab"}, singles("ab"), randomText, applyText},
 	{"append-kv", []string{"observed"}, singles(texts...), randomText, applyText},
+	{"append-kv", []string{"observed"}, singles(texts...), randomUnevenText("get", "get", "append", "append", "append", "put"), applyText},
 	{"counter", nil, singles(int64(0)), randomCounter, applyCounter},
 	{"counter", []string{"3"}, singles(int64(3)), randomCounter, applyCounter},
 	{"counter", []string{"observed"}, singles(numbers...), randomCounter, applyCounter},
@@ -399,7 +411,22 @@ func respell(r *rand.Rand, m model.Named, h []history.Entry) []history.Entry {
 // isLinearizable tries every order that real time allows, with every subset of the
 // operations with an unknown outcome, from every state that the history may begin with.
 func (p *naiveModel) isLinearizable(h []history.Entry) bool {
-	return slices.ContainsFunc(p.starts, func(s []any) bool { return p.search(h, make([]bool, len(h)), s) })
+	starts := p.starts
+	if p.name == "append-kv" && slices.Contains(p.initial, "observed") {
+		starts = slices.Concat(starts, resultPrefixes(h))
+	}
+	return slices.ContainsFunc(starts, func(s []any) bool { return p.search(h, make([]bool, len(h)), s) })
+}
+
+// resultPrefixes returns every initial text that a get in h could have revealed.
+func resultPrefixes(h []history.Entry) (starts [][]any) {
+	for _, e := range h {
+		text, _ := e.Result.(string)
+		for i := range len(text) {
+			starts = append(starts, []any{text[:i+1]})
+		}
+	}
+	return starts
 }
 
 func (p *naiveModel) search(h []history.Entry, done []bool, state []any) bool {

@@ -98,17 +98,6 @@ func randomWideBank(r *rand.Rand) (string, any) {
 	return "transfer", map[string]any{"from": r.Int64N(wideKeys), "to": r.Int64N(wideKeys), "amount": int64(1)}
 }
 
-// randomUnevenText generates appends that can add up to the same text in different ways.
-func randomUnevenText(functions ...string) func(*rand.Rand) (string, any) {
-	return func(r *rand.Rand) (string, any) {
-		f := functions[r.IntN(len(functions))]
-		if f == "get" {
-			return f, nil
-		}
-		return f, []string{"", "a", "b", "ab", "ba", "aab"}[r.IntN(6)]
-	}
-}
-
 func randomWideSet(r *rand.Rand) (string, any) {
 	f, _ := randomSet("read", "add", "remove", "remove", "contains")(r)
 	if f == "read" {
@@ -133,7 +122,8 @@ func wideModels() []naiveModel {
 	}
 }
 
-// On random histories, both correct and wrong, each model agrees with porcupine on its naive version.
+// On random histories, both correct and wrong, a model with a known initial state agrees with porcupine on its naive
+// version. TestModelsAgainstBruteForce covers the initial states that must be observed.
 func TestModelsAgainstPorcupine(t *testing.T) {
 	for _, p := range append(wideModels(), naiveModels...) {
 		if len(p.starts) > 1 {
