@@ -77,10 +77,16 @@ func appendFeasible(ops []linearize.Event[appendInput, string]) func(appendState
 			return true
 		case s.length <= len(longest):
 			return s.from <= position && position < s.to
-		case !s.isRead() && s.length-len(s.rest.text) < len(longest):
-			// Comparing whole values is slow, so do it only for the append that passes the end of longest.
-			return strings.HasPrefix(s.String(), longest)
 		}
+
+		// Comparing whole values is slow, so do it only for the append that passes the end of longest.
+		hasJustPassedLongest := !s.isRead() && s.length-len(s.rest.text) < len(longest)
+		if hasJustPassedLongest {
+			return strings.HasPrefix(s.value(), longest)
+		}
+
+		// Either the value already reached the end of longest in an earlier state, which was checked, or it matches a
+		// longer result from another key. Keeping a state is always safe, because Step still checks every get.
 		return true
 	}
 }

@@ -75,24 +75,28 @@ func (s appendState) equal(t appendState) bool {
 	case s.hash != t.hash, s.unknownPrefix != t.unknownPrefix, s.isRead() != t.isRead():
 		return false
 	case s.unknownPrefix:
-		return s.length == t.length && (s.rest == t.rest || s.isSuffixOf(t.String()))
+		return s.length == t.length && (s.rest == t.rest || s.isSuffixOf(t.value()))
 	case s.isRead():
 		return s.from == t.from && s.length == t.length
 	}
 	return true
 }
 
-// String returns the value, with "…" in place of an unknown prefix.
-func (s appendState) String() string {
+// value returns the known part of the value, which takes a full copy.
+func (s appendState) value() string {
 	value := make([]byte, s.length)
 	end := s.length
 	for piece := s.rest; piece != nil; piece = piece.previous {
 		end -= copy(value[end-len(piece.text):], piece.text)
 	}
 	copy(value, s.text)
-
-	if s.unknownPrefix {
-		return "…" + string(value)
-	}
 	return string(value)
+}
+
+// String returns the value, with "…" in place of an unknown prefix.
+func (s appendState) String() string {
+	if s.unknownPrefix {
+		return "…" + s.value()
+	}
+	return s.value()
 }

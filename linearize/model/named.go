@@ -322,9 +322,14 @@ func (p *prepared[S, I, O]) Porcupine() *crosscheck.Checker {
 
 // Core implements Prepared. It returns a small set of operations whose responses cause violation v.
 func (p *prepared[S, I, O]) Core(v linearize.Verdict, opts linearize.Options) linearize.Contradiction {
-	// FindModelCore tries the blamed response in every state along v.Order. For a response that lists the whole state,
-	// that would take quadratic time.
-	const maxShortResponse, maxComparisons = 64, 1 << 24
+	// FindModelCore tries the blamed response in every state along v.Order, which takes quadratic time if the response
+	// lists the whole state. Without the order, it loses its first suspects: the writes that began and ended the last
+	// state in which the response was valid. If it then finds no small core, it reports only the blamed operations.
+	//
+	// Both limits are round numbers that affect only the explanation. A short response, such as that of an ordinary
+	// transaction, keeps the time linear however long the order is. For a longer one, maxComparisons allows reading
+	// 4,096 elements after as many writes.
+	const maxShortResponse, maxComparisons = 64, 4096 * 4096
 	if len(v.Conflict) > 0 {
 		n := countElements(p.entries[v.Conflict[0]].Result)
 		if n > maxShortResponse && len(v.Order) > maxComparisons/n {

@@ -26,7 +26,7 @@ func (e *setElements) number(v any) int {
 
 // elementSet is an immutable set of element numbers. The zero elementSet is empty.
 type elementSet struct {
-	*bitSet
+	bits *bitSet
 	size int
 	// hash is the sum of the elements' hashes.
 	hash uint64
@@ -35,25 +35,25 @@ type elementSet struct {
 // with returns a set like s that contains element n if isPresent is set, and otherwise doesn't.
 func (s elementSet) with(n int, isPresent bool) elementSet {
 	switch {
-	case s.has(n) == isPresent:
+	case s.bits.has(n) == isPresent:
 		return s
 	case isPresent:
-		return elementSet{s.bitSet.with(n, true), s.size + 1, s.hash + hashUint(uint64(n))}
+		return elementSet{s.bits.with(n, true), s.size + 1, s.hash + hashUint(uint64(n))}
 	}
-	return elementSet{s.bitSet.with(n, false), s.size - 1, s.hash - hashUint(uint64(n))}
+	return elementSet{s.bits.with(n, false), s.size - 1, s.hash - hashUint(uint64(n))}
 }
 
 // equal reports whether two sets have the same elements.
-func (s elementSet) equal(t elementSet) bool { return s.hash == t.hash && s.bitSet.equal(t.bitSet) }
+func (s elementSet) equal(t elementSet) bool { return s.hash == t.hash && s.bits.equal(t.bits) }
 
 // toSet returns the set of the elements in list, which must be distinct.
 func (e *setElements) toSet(list []any) (set elementSet, err error) {
 	for _, v := range list {
 		n := e.number(v)
-		if set.has(n) {
+		if set.bits.has(n) {
 			return set, fmt.Errorf("a set holds %s once, found it twice: %s", history.Text(v), history.Text(list))
 		}
-		set = elementSet{set.addInPlace(n), set.size + 1, set.hash + hashUint(uint64(n))}
+		set = elementSet{set.bits.addInPlace(n), set.size + 1, set.hash + hashUint(uint64(n))}
 	}
 	return set, nil
 }
@@ -62,7 +62,7 @@ func (e *setElements) toSet(list []any) (set elementSet, err error) {
 func (e *setElements) format(set elementSet) string {
 	const maxListed = 20
 	var texts []string
-	for _, n := range set.without(nil)[:min(set.size, maxListed)] {
+	for _, n := range set.bits.without(nil)[:min(set.size, maxListed)] {
 		texts = append(texts, history.Text(e.values[n]))
 	}
 
@@ -104,7 +104,7 @@ func (s setState) allows(n int, isPresent bool) bool {
 	if s.isPartial && isPresent {
 		return !s.absent.has(n)
 	}
-	return s.present.has(n) == isPresent
+	return s.present.bits.has(n) == isPresent
 }
 
 // setInput is a read of a set, or an add, remove or contains of one element.
@@ -135,7 +135,7 @@ func (s setState) step(in setInput, out *setOutput) (setState, bool) {
 	}
 
 	// The first read must agree on all elements whose presence is known, and reveals the others.
-	agrees := out.all.includes(s.present.bitSet) && out.all.isDisjoint(s.absent)
+	agrees := out.all.bits.includes(s.present.bits) && out.all.bits.isDisjoint(s.absent)
 	return setState{present: out.all, elements: s.elements}, agrees
 }
 
@@ -177,7 +177,7 @@ func (e *setElements) projections([]linearize.Event[setInput, setOutput]) (list 
 			if op.Input.f == "read" && op.Outcome == linearize.Completed {
 				op.Input.f = "contains"
 				op.Input.element = n
-				op.Output.isPresent = op.Output.all.has(n)
+				op.Output.isPresent = op.Output.all.bits.has(n)
 			}
 			return op.Input.element == n
 		}
@@ -189,7 +189,7 @@ func (e *setElements) projections([]linearize.Event[setInput, setOutput]) (list 
 // formatMismatch says what is wrong about element n in the response of op, a read or contains.
 func (e *setElements) formatMismatch(n int, op *linearize.Event[setInput, setOutput]) string {
 	problem := "missing"
-	if op.Output.isPresent || op.Output.all.has(n) {
+	if op.Output.isPresent || op.Output.all.bits.has(n) {
 		problem = "unexpected"
 	}
 	return fmt.Sprintf("the element %s is %s", history.Text(e.values[n]), problem)

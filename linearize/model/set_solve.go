@@ -24,7 +24,7 @@ type setSolver struct {
 
 // solveSet implements Model.Solve.
 func solveSet(start setState, ops []linearize.Event[setInput, setOutput], _ func() bool) linearize.Solution {
-	s := &setSolver{ops: ops, start: start, byElement: map[int][]int{}, lastRead: noOp, present: start.present.bitSet}
+	s := &setSolver{ops: ops, start: start, byElement: map[int][]int{}, lastRead: noOp, present: start.present.bits}
 	var reads []int
 	var mentioned *bitSet
 	for i, op := range ops {
@@ -41,7 +41,7 @@ func solveSet(start setState, ops []linearize.Event[setInput, setOutput], _ func
 	size := func(read int) int { return ops[read].Output.all.size }
 	slices.SortStableFunc(reads, func(a, b int) int { return cmp.Compare(size(a), size(b)) })
 
-	for _, e := range start.present.without(nil) {
+	for _, e := range start.present.bits.without(nil) {
 		for _, i := range s.byElement[e] {
 			if s.denies(i) {
 				return *s.wrongAbout(e, i)
@@ -65,7 +65,7 @@ func solveSet(start setState, ops []linearize.Event[setInput, setOutput], _ func
 // placeRead places read i after the previous one, with the adds of its new elements in between. It returns a
 // violation if that is impossible.
 func (s *setSolver) placeRead(i int) *linearize.Solution {
-	all := s.ops[i].Output.all.bitSet
+	all := s.ops[i].Output.all.bits
 	lost := s.present.without(all)
 	gained := all.without(s.present)
 	for _, e := range gained {
@@ -97,7 +97,7 @@ func (s *setSolver) placeRead(i int) *linearize.Solution {
 		if s.ops[now].Input.f != "read" {
 			return s.wrongAbout(s.ops[now].Input.element, i, now)
 		}
-		return s.wrongAbout(all.without(s.ops[now].Output.all.bitSet)[0], now, i)
+		return s.wrongAbout(all.without(s.ops[now].Output.all.bits)[0], now, i)
 	}
 	s.lastRead = i
 	s.now = now

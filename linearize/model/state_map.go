@@ -187,8 +187,14 @@ func (m stateMap) sorted() sortedMap {
 
 // copiedBytes estimates how much more a change copies than it would in a small map. It serves as Model.Size.
 func (m stateMap) copiedBytes() int {
-	const bytesPerLevel = 32 * mapFanout
-	return bits.Len(uint(m.length/maxLeafEntries)) * bytesPerLevel / mapFanoutBits
+	// A mapNode is a slice (24 bytes) and a pointer (8). These are the sizes on 64-bit machines, which we use
+	// everywhere so that verdicts don't depend on the machine.
+	const mapNodeBytes = 24 + 8
+
+	// A change copies one array of children at each level. With n leaves, there are log2(n) / mapFanoutBits levels.
+	const bytesPerLevel = mapNodeBytes * mapFanout
+	log2Leaves := bits.Len(uint(m.length / maxLeafEntries))
+	return bytesPerLevel * log2Leaves / mapFanoutBits
 }
 
 // String returns text such as `{a 7, b 10}`, or `{500 keys}`.

@@ -24,7 +24,7 @@ func TestEqualHashesDontMakeStatesEqual(t *testing.T) {
 		m.hash = 0
 		return m
 	}
-	set := func(n int) elementSet { return elementSet{bitSet: new(bitSet).with(n, true)} }
+	set := func(n int) elementSet { return elementSet{bits: new(bitSet).with(n, true)} }
 	text := func(start appendState, value string) appendState {
 		s := start.append(value, []string{"a", "b"})
 		s.hash = 0
