@@ -1,5 +1,6 @@
 // The calls of Node's `fs` that Go's os package makes for a data directory, on the origin private file system.
 import { withCallback } from "../callback.ts";
+import { type Deferred, deferred } from "../deferred.ts";
 import { errorName, isQuotaError, mayLackSpace } from "./errors.ts";
 import { type AccessHandle, type FileHandle, fileHandle, openAccess, whenClosed } from "./handles.ts";
 import { Reserve } from "./reserve.ts";
@@ -13,6 +14,9 @@ const constants = {
   O_APPEND: 1024,
   O_DIRECTORY: 65536,
 };
+
+/** The file to which the node writes a snapshot, as in SaveSnapshot in server/internal/files. */
+const SNAPSHOT_IN_PROGRESS = "/snapshot/own.part";
 
 // An entry has no handle if it was created after `Files` began to discard changes.
 interface Directory {
@@ -36,6 +40,11 @@ interface Descriptor {
   access: AccessHandle | undefined;
   position: number;
   appends: boolean;
+}
+
+interface OpenSnapshot {
+  fd: number;
+  closed: Deferred<void>;
 }
 
 interface Hooks {
@@ -68,6 +77,7 @@ class Files {
   readonly #hooks: Hooks;
   readonly #descriptors = new Map<number, Descriptor>();
   #lastDescriptor = 2;
+  #snapshot: OpenSnapshot | undefined;
   #state: "starting" | "serving" | "discarding" = "starting";
 
   constructor(root: Directory, reserve: Reserve, hooks: Hooks) {
@@ -99,6 +109,7 @@ class Files {
     const access = entry.kind === "file" ? await acquire(entry, this.#reserve) : undefined;
     const fd = ++this.#lastDescriptor;
     this.#descriptors.set(fd, { entry, access, position: 0, appends: (flags & constants.O_APPEND) !== 0 });
+    if (path.endsWith(SNAPSHOT_IN_PROGRESS)) this.#snapshot = { fd, closed: deferred() };
     if (flags & constants.O_TRUNC && access?.getSize()) await this.ftruncate(fd, 0);
     return fd;
   }
@@ -106,6 +117,11 @@ class Files {
   close(fd: number): void {
     const { entry, access } = this.#descriptor(fd);
     this.#descriptors.delete(fd);
+    if (this.#snapshot?.fd === fd) {
+      this.#snapshot.closed.resolve();
+      this.#snapshot = undefined;
+    }
+
     if (entry.kind === "file" && --entry.numDescriptors === 0) {
       entry.access = undefined;
       access?.close();
@@ -126,7 +142,7 @@ class Files {
     const access = this.#access(fd);
     const start = descriptor.appends ? access.getSize() : (at ?? descriptor.position);
     if (at === null) descriptor.position = start + length;
-    const written = this.#change(() => {
+    const written = this.#change(fd, () => {
       // Firefox reports a full quota as a short write.
       if (access.write(buffer.subarray(offset, offset + length), { at: start }) !== length) {
         throw new DOMException("short write", "QuotaExceededError");
@@ -143,7 +159,7 @@ class Files {
   }
 
   ftruncate(fd: number, size: number) {
-    return this.#change(() => this.#access(fd).truncate(size));
+    return this.#change(fd, () => this.#access(fd).truncate(size));
   }
 
   async truncate(path: string, size: number): Promise<void> {
@@ -225,15 +241,15 @@ class Files {
     return entry;
   }
 
-  /** Changes the files, with space from the reserve if necessary. It returns undefined if there's nothing to wait for. */
-  #change(operation: () => void): Promise<void> | undefined {
+  /** Changes a file, with space from the reserve if necessary. It returns undefined if there's nothing to wait for. */
+  #change(fd: number, operation: () => void): Promise<void> | undefined {
     if (this.#state === "discarding") return undefined;
     try {
       operation();
       return undefined;
     } catch (error) {
       if (!mayLackSpace(error)) throw error;
-      return this.#withReserve(operation);
+      return this.#withReserve(operation, fd);
     }
   }
 
@@ -246,10 +262,26 @@ class Files {
     });
   }
 
-  async #withReserve<T>(operation: () => T | Promise<T>): Promise<T | undefined> {
+  /**
+   * Runs an operation with space from the reserve. `fd` is the descriptor that it changes, if any.
+   *
+   * The node stops a snapshot before it takes the log's space. But Chromium doubles the space of an open file as it
+   * grows, so one small write to a snapshot can use up the whole reserve. Closing the file returns the excess, so other
+   * operations wait for that instead of failing, which would stop the node.
+   */
+  async #withReserve<T>(operation: () => T | Promise<T>, fd?: number): Promise<T | undefined> {
+    let snapshot: OpenSnapshot | undefined;
     try {
-      return await this.#reserve.retry(operation);
+      return await this.#reserve.retry(() => {
+        snapshot = this.#snapshot; // it might be closed by the time the error arrives below
+        return operation();
+      });
     } catch (error) {
+      if (isQuotaError(error) && snapshot && snapshot.fd !== fd) {
+        await snapshot.closed.promise;
+        return this.#withReserve(operation, fd);
+      }
+
       if (!isQuotaError(error) || this.#state === "serving") throw error;
       this.#state = "discarding";
       return undefined;
