@@ -41,7 +41,7 @@ func (c DiskContents) recoverLog(rules wal.Rules) (*wal.Recovery, error) {
 type OpenReport struct {
 	// Records is the sequence number of the last WAL record that was recovered.
 	Records uint64
-	// CRCs holds the checksums of those records, from the one before the newest checkpoint on.
+	// CRCs holds the checksums of those records, as in wal.Recovery.
 	CRCs wal.CRCs
 	// Last is the index of the last entry that those records contain.
 	Last raft.Index

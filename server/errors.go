@@ -30,8 +30,10 @@ var ErrRevisionTooHigh = standalone.ErrRevisionTooHigh
 var ErrNotEmpty = standalone.ErrNotEmpty
 
 // DamagedError means that acknowledged data is missing from a data directory, or that its files do not belong
-// together. The directory was not modified. The error has two string fields: Dir is the directory, and Detail describes
-// the damage and its location.
+// together. The directory was not modified. The error has these fields:
+//
+//	Dir    string // the data directory
+//	Detail string // a description of the damage and its location
 type DamagedError = standalone.DamagedError
 
 // MayHaveApplied reports whether the outcome of a request is unknown after [Node.Do] returned err. If the result is

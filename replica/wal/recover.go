@@ -15,7 +15,9 @@ type Recovery struct {
 	Tail []raft.Record
 	// Incarnation is the member's highest start count in any intact WAL record.
 	Incarnation raft.Incarnation
-	// CRCs holds the checksums of the replayed records, and of the record before Base.
+	// CRCs holds the checksums of the replayed records, preceded by the one that Base gives for the record before it.
+	// For an inserted checkpoint, that first value is synthetic and matches no real record (see Checkpoint.Encode). A
+	// caller that keeps a checksum to compare must therefore advance it to the split before inserting the checkpoint.
 	CRCs CRCs
 
 	// Loss is non-nil if synced records are provably missing. The caller must then write a new checkpoint (raft.Base)

@@ -113,6 +113,9 @@ func findDamage(dir string, log files.Log, found replica.OpenReport) error {
 			"the directory of its log that begins with record %d is missing", volume)}
 	}
 	// A crash during the first start leaves a marker with a checksum, and no record that could confirm it.
+	//
+	// The checksum before an inserted checkpoint is synthetic. It's never compared here, but only because startVolume
+	// in package files advanced the marker to the checkpoint's number when the log was split.
 	if found.Records > 0 && !found.CRCs.Has(log.Marker.Record, log.Marker.RecordCRC) {
 		return &DamagedError{dir, fmt.Sprintf("its log is not the one that %s describes, %s",
 			files.MarkerFile, mixedFilesAdvice)}

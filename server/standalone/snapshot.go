@@ -34,7 +34,8 @@ type snapshotState struct {
 	job *replica.SnapshotJob
 	// remainingBytes estimates how much of its file has yet to be written.
 	remainingBytes int64
-	// checkpointBytes is the size of the writes that were in the log when it began, but are not in it.
+	// checkpointBytes is the size of the writes that were logged but not yet applied when the snapshot began. Its
+	// checkpoint has to repeat them.
 	checkpointBytes int64
 	// aborted counts the snapshots for which there was no space.
 	aborted int

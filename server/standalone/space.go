@@ -157,7 +157,7 @@ func (n *Node) noSpaceAlarm() kv.Request {
 	return kv.AlarmRequest{Action: kv.RaiseAlarm, Member: n.identity.Member, Alarm: kv.NoSpace}
 }
 
-// raiseNoSpace submits that request. The caller must hold n.mu.
+// raiseNoSpace submits a request to raise the alarm NOSPACE. The caller must hold n.mu.
 func (n *Node) raiseNoSpace(isDueToQuota bool) pendingReply {
 	pending := n.submit(replica.Request{Request: n.noSpaceAlarm(), Caller: fullAccess}, load{})
 	n.alarm = ownAlarm{n.replica.Node().Last().Index, isDueToQuota}

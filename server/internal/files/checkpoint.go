@@ -7,8 +7,8 @@ import (
 	"github.com/castaway-kv/castaway/replica/wal"
 )
 
-// InsertCheckpoint atomically and durably adds a record from wal.Checkpoint to the log, as a volume of its own. The
-// record that split the log must have been synced. Appends and syncs continue meanwhile.
+// InsertCheckpoint atomically and durably adds a record from wal.Checkpoint to the log, in the volume named after
+// the record's number. The record that split the log must have been synced. Appends and syncs continue meanwhile.
 func (d *Dir) InsertCheckpoint(checkpoint wal.Encoded) error {
 	return d.mutateConcurrently("inserting a checkpoint", func() error {
 		volume := filepath.Join(d.logPath(), volumeName(checkpoint.Number))
