@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/castaway-kv/castaway/kv"
-	"github.com/castaway-kv/castaway/replica"
 )
 
 // locked calls f with n.mu held, and reports true, unless the node has stopped. Afterwards it starts a snapshot if one
@@ -19,7 +18,7 @@ func (n *Node) locked(f func()) bool {
 
 	f()
 	if n.wantsSnapshot() && n.status.Load() != nil { // a snapshot during replay would leave most of the log
-		n.step(replica.TakeSnapshot{})
+		n.takeSnapshot()
 	}
 	return true
 }

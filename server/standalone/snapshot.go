@@ -30,15 +30,17 @@ type snapshotState struct {
 	storeSize, storeChanges int64
 	// replayCost counts the keys that the comparisons and deletions since then visit.
 	replayCost int64
-	// job is the snapshot in progress, or nil. It ends when the files that it replaces have been deleted.
+	// job is the snapshot or trial in progress, or nil. A snapshot ends when the files that it replaces are deleted.
 	job *replica.SnapshotJob
 	// remainingBytes estimates how much of its file has yet to be written.
 	remainingBytes int64
 	// checkpointBytes is the size of the writes that were logged but not yet applied when the snapshot began. Its
 	// checkpoint has to repeat them.
 	checkpointBytes int64
-	// aborted counts the snapshots for which there was no space.
+	// aborted counts the snapshots and trials for which there was no space.
 	aborted int
+	// needsTrial is set from an abort until a trial fits; see takeSnapshot.
+	needsTrial bool
 	// imported is set during Import. From importIndex on, snapshots contain it instead of the replica's empty state.
 	imported    *machine.Machine
 	importIndex raft.Index
@@ -103,7 +105,7 @@ func (n *Node) Defragment(ctx context.Context) error {
 	if err := n.when(ctx, func() bool { return earlier == nil || n.snapshot.job != earlier }, func() {
 		aborted, isFull = n.snapshot.aborted, n.isDiskFull()
 		if !isFull && n.snapshot.job == nil && n.snapshot.newest.Last.Index < index {
-			n.step(replica.TakeSnapshot{})
+			n.takeSnapshot()
 		}
 	}); err != nil {
 		return err
@@ -123,8 +125,44 @@ func (n *Node) Defragment(ctx context.Context) error {
 	return kv.ErrNoSpace
 }
 
-// beginSnapshot notes a snapshot for which the replica has just split the log. Node.complete starts writing it once the
-// split is synced. The caller must hold n.mu.
+// takeSnapshot starts a snapshot. The caller must hold n.mu, and no snapshot may be in progress.
+//
+// A snapshot splits the log, which takes disk space that only a successful snapshot frees again. To keep repeated
+// aborts from filling the disk, each attempt after an abort begins with a trial, which leaves the log alone.
+func (n *Node) takeSnapshot() {
+	if !n.snapshot.needsTrial {
+		n.step(replica.TakeSnapshot{})
+		return
+	}
+
+	last := raft.Position{Index: n.replica.Applied()}
+	job := &replica.SnapshotJob{Last: last, State: n.replica.Machine().CloneState()}
+	n.beginSnapshot(job)
+	n.workers.Go(func() { n.runTrial(job) })
+}
+
+// runTrial writes a snapshot's file and deletes it again. If the file fits, the real snapshot follows. An estimate
+// wouldn't do, since it could refuse a snapshot that fits, and a disk quota might not show in the free space.
+func (n *Node) runTrial(job *replica.SnapshotJob) {
+	err := n.storage.SaveSnapshot(func(w io.Writer) (string, error) {
+		_, err := n.encodeSnapshot(job, w)
+		return files.TrialName, err
+	})
+	if err != nil {
+		n.finishJob(nil, err)
+		return
+	}
+
+	n.measureFreeSpace()
+	n.locked(func() {
+		n.snapshot.needsTrial = false
+		n.takeSnapshot()
+		n.reportProgress()
+	})
+}
+
+// beginSnapshot notes a trial, or a snapshot for which the replica has just split the log. Node.complete starts writing
+// such a snapshot once the split is synced. The caller must hold n.mu.
 func (n *Node) beginSnapshot(job *replica.SnapshotJob) {
 	s := &n.snapshot
 	if s.imported != nil && job.Last.Index >= s.importIndex {
@@ -147,13 +185,7 @@ func (n *Node) runSnapshot(job *replica.SnapshotJob) {
 	if err == nil {
 		err = n.replaceLog(&taken, job.Checkpoint)
 	}
-
-	n.measureFreeSpace()
-	if lacksSpace(err) {
-		n.config.Log.Error("no space for a snapshot, so the alarm NOSPACE is raised: free disk space, or delete "+
-			"keys, compact and defragment; then disarm the alarm", "data-dir", n.config.Dir, "error", err)
-	}
-	n.locked(func() { n.endSnapshot(&taken, err) })
+	n.finishJob(&taken, err)
 }
 
 // saveSnapshot durably writes the snapshot's file.
@@ -162,16 +194,21 @@ func (n *Node) saveSnapshot(job *replica.SnapshotJob) (taken raft.Snapshot, err 
 		return taken, err
 	}
 
-	err = n.storage.SaveSnapshot(func(w io.Writer) (string, error) {
-		writer := &snapshotWriter{node: n, to: w}
-		size, checksum, err := job.Encode(writer)
-		if err == nil {
-			err = writer.check(minFreeToShrink) // even a tiny snapshot can have a large checkpoint
-		}
-		taken = raft.Snapshot{Last: job.Last, Size: size, Checksum: checksum}
+	err = n.storage.SaveSnapshot(func(w io.Writer) (_ string, err error) {
+		taken, err = n.encodeSnapshot(job, w)
 		return snapshotName(&taken), err
 	})
 	return taken, err
+}
+
+// encodeSnapshot writes the snapshot's contents to w, unless that would take the space that the log needs.
+func (n *Node) encodeSnapshot(job *replica.SnapshotJob, w io.Writer) (raft.Snapshot, error) {
+	writer := &snapshotWriter{node: n, to: w}
+	size, checksum, err := job.Encode(writer)
+	if err == nil {
+		err = writer.check(minFreeToShrink) // even a tiny snapshot can have a large checkpoint
+	}
+	return raft.Snapshot{Last: job.Last, Size: size, Checksum: checksum}, err
 }
 
 // replaceLog makes the log begin with a saved snapshot, and deletes the files that are then obsolete.
@@ -193,6 +230,16 @@ func lacksSpace(err error) bool {
 	return errors.Is(err, files.ErrAborted) && !errors.Is(err, ErrStopped)
 }
 
+// finishJob ends the job in progress, which has either saved taken or failed with err. The caller must not hold n.mu.
+func (n *Node) finishJob(taken *raft.Snapshot, err error) {
+	n.measureFreeSpace()
+	if lacksSpace(err) {
+		n.config.Log.Error("no space for a snapshot, so the alarm NOSPACE is raised: free disk space, or delete "+
+			"keys, compact and defragment; then disarm the alarm", "data-dir", n.config.Dir, "error", err)
+	}
+	n.locked(func() { n.endSnapshot(taken, err) })
+}
+
 // endSnapshot tells the replica that a snapshot was saved, or that it failed with err.
 func (n *Node) endSnapshot(taken *raft.Snapshot, err error) {
 	n.snapshot.job = nil
@@ -205,9 +252,10 @@ func (n *Node) endSnapshot(taken *raft.Snapshot, err error) {
 		n.step(replica.SnapshotSaved{Index: taken.Last.Index, Size: taken.Size, Checksum: taken.Checksum})
 	case lacksSpace(err):
 		n.snapshot.aborted++
+		n.snapshot.needsTrial = true
 		n.step(replica.SnapshotAborted{})
 		n.alarm.isDueToQuota = false
-		if n.space().fitsDisk(demand{}) {
+		if s := n.space(); s.alarm == noAlarm && s.fitsDisk(demand{}) { // raising it again would only fill the log
 			n.raiseNoSpace(false) // nobody waits for the reply
 		}
 	default:

@@ -15,6 +15,9 @@ import (
 // partSuffix is the file name extension of a snapshot that is being written.
 const partSuffix = ".part"
 
+// TrialName is the name for a snapshot that is only written to see whether it fits. SaveSnapshot deletes it again.
+const TrialName = "trial" + partSuffix
+
 // SaveSnapshot writes a snapshot that is either complete and durable or absent. save writes the contents and returns
 // the snapshot's name, which may depend on them. An existing snapshot with the same name is replaced. SaveSnapshot can
 // run at the same time as all other methods except itself and Close. If the disk is full, or save returns
@@ -32,7 +35,7 @@ func (d *Dir) SaveSnapshot(save func(w io.Writer) (name string, err error)) erro
 	if errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) {
 		err = fmt.Errorf("%w: %w", ErrAborted, err)
 	}
-	if errors.Is(err, ErrAborted) {
+	if errors.Is(err, ErrAborted) || (err == nil && name == TrialName) {
 		_ = os.Remove(path) // if this fails, the next snapshot overwrites it
 		return err
 	}

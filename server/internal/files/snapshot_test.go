@@ -36,7 +36,7 @@ func TestSnapshots(t *testing.T) {
 	}
 	if err := errors.Join(
 		d.SaveSnapshot(saveFunc("1", "one")), d.SaveSnapshot(saveFunc("2", "two")), d.SaveSnapshot(saveFunc("2", "TWO")),
-		d.SaveSnapshot(saveFunc("3", "three")),
+		d.SaveSnapshot(saveFunc("3", "three")), d.SaveSnapshot(saveFunc(TrialName, "not kept")),
 		os.WriteFile(filepath.Join(d.snapshotPath(), "4"+partSuffix), []byte("fo"), fileMode),
 	); err != nil {
 		t.Fatal(err)
