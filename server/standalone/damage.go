@@ -101,6 +101,11 @@ func findDamage(dir string, log files.Log, found replica.OpenReport) error {
 	if found.SnapshotErr != nil {
 		return snapshotError(dir, "the snapshot", found.SnapshotErr)
 	}
+	// Recovery starts at the newest intact checkpoint, so any later one is damaged. The older files can't stand in for
+	// it, because they lack the data of an import.
+	if file := log.FindCheckpoint(baseNumber(found), found.Records); file != "" {
+		return &DamagedError{dir, fmt.Sprintf("the checkpoint in %s is corrupt", file)}
+	}
 
 	if found.Records < log.Marker.Record {
 		return &DamagedError{dir, fmt.Sprintf(
@@ -139,6 +144,9 @@ func findDamage(dir string, log files.Log, found replica.OpenReport) error {
 	}
 	return nil
 }
+
+// baseNumber returns the number of the checkpoint record from which a log was recovered.
+func baseNumber(found replica.OpenReport) uint64 { return found.CRCs.First() + 1 }
 
 // formatLogEnd returns the suffix of an error message that names the file and offset at which a log ends.
 func formatLogEnd(log files.Log, end wal.LogEnd) string {

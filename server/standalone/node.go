@@ -230,8 +230,8 @@ func (n *Node) removeLeftovers(report replica.OpenReport) error {
 		}
 	}
 
-	// A crash may have interrupted replaceLog. The checksums begin just before the newest checkpoint.
-	if err := n.tolerateRefusal(n.storage.Trim(report.CRCs.First() + 1)); err != nil {
+	// A crash may have interrupted replaceLog.
+	if err := n.tolerateRefusal(n.storage.Trim(baseNumber(report))); err != nil {
 		return err
 	}
 	// A crash can leave a snapshot that the log does not refer to. If it was being imported, a repair must not use it.

@@ -1,8 +1,12 @@
 package standalone
 
 import (
+	"bytes"
+	"errors"
 	"fmt"
+	"os"
 	"path/filepath"
+	"reflect"
 	"sync/atomic"
 	"syscall"
 	"testing"
@@ -148,4 +152,82 @@ func TestOtherErrorsOfRenameStopTheNode(t *testing.T) {
 			t.Error("Close hides the error")
 		}
 	})
+}
+
+type untrimmedStorage struct{ storage }
+
+func (untrimmedStorage) Trim(uint64) error { return files.ErrRefused }
+
+// openUntrimmed opens a node whose old log files can't be removed.
+func openUntrimmed(t *testing.T, dir string) *Node {
+	t.Helper()
+	return open(t, Config{Dir: dir, open: func(dir string) (storage, error) {
+		opened, err := files.Open(dir)
+		return untrimmedStorage{opened}, err
+	}})
+}
+
+func TestOnlyAnImportNeedsItsOldLogRemoved(t *testing.T) {
+	n := openUntrimmed(t, t.TempDir())
+	if err := n.Defragment(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+
+	err := n.Import(t.Context(), bytes.NewReader(export(t, open(t, Config{}))))
+	if cause := n.Close(); !errors.Is(err, ErrStopped) || !errors.Is(cause, files.ErrRefused) {
+		t.Errorf("Import returned %v and Close %v, want the refusal to stop the node", err, cause)
+	}
+}
+
+// The log from before an import must not stand in for a damaged checkpoint, because it lacks the imported data.
+func TestDamagedCheckpointBesideTheOldLog(t *testing.T) {
+	useTmpfs(t)
+	source := open(t, Config{})
+	put(t, source, "imported", "")
+
+	dir := t.TempDir()
+	n := openUntrimmed(t, dir)
+	_ = n.Import(t.Context(), bytes.NewReader(export(t, source))) // it stops the node after inserting the checkpoint
+	_ = n.Close()
+	n = openUntrimmed(t, dir)
+	put(t, n, "later", "")
+	if keys, err := count(t, n, ""), n.Close(); keys != 2 || err != nil {
+		t.Fatalf("the intact directory has %d keys, want 2; %v", keys, err)
+	}
+
+	paths, _ := filepath.Glob(filepath.Join(dir, logFiles))
+	checkpoint := paths[1]
+	whole, err := os.ReadFile(checkpoint)
+	if err != nil {
+		t.Fatal(err)
+	}
+	flipped := bytes.Clone(whole)
+	flipped[len(whole)/2] ^= 1
+
+	for name, data := range map[string][]byte{"flipped": flipped, "truncated": whole[:len(whole)-1], "empty": nil} {
+		if err := os.WriteFile(checkpoint, data, 0o600); err != nil {
+			t.Fatal(err)
+		}
+		before := readImage(t, dir)
+
+		_, verifyErr := Verify(dir)
+		_, openErr := Open(Config{Dir: dir})
+		if !errors.As(verifyErr, new(*DamagedError)) || !errors.As(openErr, new(*DamagedError)) {
+			t.Fatalf("%s: Verify returned %v and Open %v, want damage", name, verifyErr, openErr)
+		}
+		if !reflect.DeepEqual(readImage(t, dir), before) {
+			t.Errorf("%s: the directory has changed", name)
+		}
+	}
+
+	plan, err := PlanRepair(dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := errors.Join(plan.Apply(), plan.Close()); err != nil {
+		t.Fatal(err)
+	}
+	if keys := count(t, open(t, Config{Dir: dir}), ""); keys != 2 {
+		t.Errorf("the repaired directory has %d keys, want 2", keys)
+	}
 }

@@ -217,9 +217,19 @@ func (n *Node) replaceLog(saved *raft.Snapshot, checkpoint *wal.Checkpoint) erro
 	if err := n.storage.InsertCheckpoint(record); err != nil {
 		return err
 	}
-	n.locked(func() { n.snapshot.remainingBytes, n.snapshot.checkpointBytes = 0, 0 })
 
-	if err := n.tolerateRefusal(n.storage.Trim(record.Number)); err != nil {
+	isImport := false
+	n.locked(func() {
+		n.snapshot.remainingBytes, n.snapshot.checkpointBytes = 0, 0
+		isImport = n.snapshot.imported != nil
+	})
+
+	// An import must not leave the old log behind, which would pass for an empty store if the checkpoint were lost.
+	err := n.storage.Trim(record.Number)
+	if !isImport {
+		err = n.tolerateRefusal(err)
+	}
+	if err != nil {
 		return err
 	}
 	return n.tolerateRefusal(n.storage.RemoveSnapshots(snapshotName(saved)))

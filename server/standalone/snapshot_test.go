@@ -93,6 +93,8 @@ func (r *snapshotRun) snapshot(withPut bool) {
 	}
 	if got := r.backgroundSteps; len(got) < len(want) || !slices.Equal(got[:len(want)], want) {
 		r.t.Errorf("the steps are %q, want them to begin with %q", got, want)
+	} else if !slices.Contains(got[len(want):], "sync name") {
+		r.t.Errorf("the steps are %q, so the old log could reappear", got)
 	}
 }
 

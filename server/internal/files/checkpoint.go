@@ -3,6 +3,8 @@ package files
 import (
 	"encoding/binary"
 	"path/filepath"
+	"strconv"
+	"strings"
 
 	"github.com/castaway-kv/castaway/replica/wal"
 )
@@ -16,13 +18,30 @@ func (d *Dir) InsertCheckpoint(checkpoint wal.Encoded) error {
 			return err
 		}
 
-		// The volume exists already if it began with the record that the checkpoint stands for. The checkpoint's file
-		// must not replace that record's file, because a browser can't do that atomically, so it takes the next name.
-		name := filepath.Join(logDir, volumeName(checkpoint.Number), volumeName(checkpoint.Number+1))
 		data := append(binary.AppendUvarint(nil, uint64(len(checkpoint.Data))), checkpoint.Data...) // as in tidwall/wal
-		if err := d.writeFile(name, data); err != nil {
+		if err := d.writeFile(checkpointFile(checkpoint.Number), data); err != nil {
 			return err
 		}
 		return d.stepOn("sync name", syncDir, d.logPath())
 	})
+}
+
+// checkpointFile returns the path of an inserted checkpoint within the data directory.
+//
+// Its volume exists already if it began with the record that the checkpoint stands for. The checkpoint's file must not
+// replace that record's file, because a browser can't do that atomically, so it takes the next name.
+func checkpointFile(number uint64) string {
+	return filepath.Join(logDir, volumeName(number), volumeName(number+1))
+}
+
+// FindCheckpoint returns the path of a file that InsertCheckpoint has completed for a record between after and before,
+// both exclusive, or "" if there is none. It goes by the file's name, so the contents may be damaged.
+func (l *Log) FindCheckpoint(after, before uint64) string {
+	for _, file := range l.Files {
+		number, _ := strconv.ParseUint(filepath.Base(filepath.Dir(file)), 10, 64) // listNumbered has checked it
+		if after < number && number < before && strings.HasSuffix(file, checkpointFile(number)) {
+			return file
+		}
+	}
+	return ""
 }

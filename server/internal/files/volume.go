@@ -394,8 +394,8 @@ func (d *Dir) sync() error {
 	return nil
 }
 
-// Trim removes the WAL directories that contain only records before recordNumber, which should identify a durable
-// checkpoint record. Removed directories may reappear after a crash.
+// Trim durably removes the WAL directories that contain only records before recordNumber, which should identify a
+// durable checkpoint record.
 func (d *Dir) Trim(recordNumber uint64) error {
 	return d.cleanUp("trimming the log", func() error {
 		names, err := listNumbered(d.logPath())
@@ -408,13 +408,17 @@ func (d *Dir) Trim(recordNumber uint64) error {
 		if !beginsVolume {
 			firstKept = max(0, firstKept-1)
 		}
+		if firstKept == 0 {
+			return nil
+		}
+
 		for _, name := range names[:firstKept] {
 			volume := filepath.Join(d.logPath(), name)
 			if err := d.removeWith(removeVolume, volume); err != nil {
 				return err
 			}
 		}
-		return nil
+		return d.stepOn("sync name", syncDir, d.logPath())
 	})
 }
 
