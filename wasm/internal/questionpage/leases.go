@@ -92,7 +92,8 @@ func (h *leaseHistory) observeLeader(leader raft.ID, now int64) {
 		h.tenures[len(h.tenures)-1].To = now
 	}
 	if leader != 0 {
-		h.tenures = append(h.tenures, figure.Bar{Kind: figure.ActiveBar, From: now, Labels: []string{raft.Name(leader)}})
+		tenure := figure.Bar{Kind: figure.ActiveBar, From: now, Labels: []string{raft.Name(leader)}}
+		h.tenures = append(h.tenures, tenure)
 	}
 	h.leader = leader
 }
