@@ -34,8 +34,9 @@ func Split(line string) (words []Word, comment string, err error) {
 		if rest == "" || rest[0] == '#' {
 			return slices.Clip(words), rest, nil
 		}
-		if words == nil {
-			words = make([]Word, 0, 8)
+		if len(words) == cap(words) {
+			// append would grow a long slice by only a quarter, allocating five times its final size along the way.
+			words = append(make([]Word, 0, max(8, 2*len(words))), words...)
 		}
 
 		at := len(line) - len(rest)
