@@ -184,7 +184,7 @@ const linkChecks = {
   bug: has("main", /vote/i),
   bugEmbed: (page) => expect(page.locator("html[data-figure] svg:visible").first()).toBeVisible(),
   frontEmbed: has("html[data-figure] .state", "lunch is pizza"),
-  question: inLab("Can two clients hold one lock?"),
+  question: has(".article h1", "Can two clients hold one lock?"),
   questionInLab: inLab("Can two clients hold one lock?"),
   labAttack: (page) => expect(page.getByRole("switch", { name: "Newest log" })).not.toBeChecked(),
   labFromLesson: inLab("sushi"),
