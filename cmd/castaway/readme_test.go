@@ -13,7 +13,7 @@ import (
 
 // testedDocuments are the documents whose commands are run.
 var testedDocuments = []string{
-	"README.md", "docs/test/histories.md", "docs/reference/histories.md", "docs/learn/examples.md",
+	"README.md", "docs/test/histories.md", "docs/learn/examples.md",
 	"docs/test/experiments.md", "docs/test/many-machines.md", "docs/reference/scenario.md", "docs/learn/logs.md",
 }
 

@@ -14,15 +14,15 @@ import (
 // documentedPackages returns the packages in one row of the table in the index of the reference.
 func documentedPackages(t *testing.T, row string) (dirs []string) {
 	t.Helper()
-	_, cell, found := strings.Cut(read(t, "docs/reference/README.md"), "\n| "+row)
+	_, cell, found := strings.Cut(read(t, "docs/README.md"), "\n| "+row)
 	if !found {
-		t.Fatalf("docs/reference/README.md has no row %q", row)
+		t.Fatalf("docs/README.md has no row %q", row)
 	}
 
 	cell, _, _ = strings.Cut(cell, "\n")
 	dirs = parsePage([]byte(cell)).codeSpans
 	if len(dirs) == 0 {
-		t.Fatalf("docs/reference/README.md has no package in the row %q", row)
+		t.Fatalf("docs/README.md has no package in the row %q", row)
 	}
 	return dirs
 }
@@ -38,7 +38,7 @@ func TestGuidesImportOnlyStablePackages(t *testing.T) {
 		for _, match := range importPath.FindAllStringSubmatch(read(t, name), -1) {
 			imports++
 			if !slices.Contains(stable, match[1]) {
-				t.Errorf("%s imports %s, which docs/reference/README.md does not list as used in guides", name, match[1])
+				t.Errorf("%s imports %s, which docs/README.md does not list as used in guides", name, match[1])
 			}
 		}
 	}
@@ -101,7 +101,7 @@ func TestPublicAPI(t *testing.T) {
 
 	for _, dir := range stable {
 		if !slices.Contains(needed, dir) {
-			t.Errorf("no stable API has a type of %s: remove it from docs/reference/README.md", dir)
+			t.Errorf("no stable API has a type of %s: remove it from docs/README.md", dir)
 		}
 	}
 }
@@ -126,7 +126,7 @@ func TestUnsupportedPackagesSaySo(t *testing.T) {
 
 	for dir, hasWarning := range warns {
 		if isStable := slices.Contains(stable, dir); hasWarning == isStable {
-			t.Errorf("%s: either list it in docs/reference/README.md, or begin its comment with %q",
+			t.Errorf("%s: either list it in docs/README.md, or begin its comment with %q",
 				dir, "Package "+path.Base(dir)+" "+unsupportedWarning)
 		}
 	}

@@ -107,7 +107,7 @@ func resolves(files fs.FS, from string, l link) bool {
 
 // indexPages are the pages that list others. Each page of the documentation is in one of them.
 var indexPages = []string{
-	"docs/README.md", "docs/reference/README.md", "docs/reference/performance.md",
+	"docs/README.md", "docs/reference/performance.md",
 	"docs/internals/architecture.md",
 }
 

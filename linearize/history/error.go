@@ -36,7 +36,7 @@ func withLine(line int, err error) error {
 	return &Error{Line: line, Text: err.Error()}
 }
 
-// Limits of a reader, so that a small file can't exhaust the memory. docs/reference/histories.md lists them.
+// Limits of a reader, so that a small file can't exhaust the memory. docs/test/histories.md lists them.
 const (
 	// maxLine limits a line of a log and an operation in EDN, in bytes.
 	maxLine = 16 << 20

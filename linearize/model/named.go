@@ -62,7 +62,7 @@ type Prepared interface {
 // All lists the built-in models, which the [guide] describes. Stores with revisions are checked by package kvcheck
 // instead.
 //
-// [guide]: https://github.com/castaway-kv/castaway/blob/main/docs/reference/histories.md#models
+// [guide]: https://github.com/castaway-kv/castaway/blob/main/docs/test/histories.md#models
 var All = []Named{
 	{"register", []string{"read", "get", "write", "put"}, prepareWith(registerAdapter)},
 	{"cas-register", []string{"read", "get", "write", "put", "cas"}, prepareWith(registerAdapter)},

@@ -38,7 +38,7 @@ const (
 )
 
 // Server serves etcd's API on any number of listeners. It limits what clients can make it keep in memory; see
-// docs/reference/limits.md.
+// docs/reference/server.md.
 type Server struct {
 	config  Config
 	budgets budgets

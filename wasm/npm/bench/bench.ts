@@ -1,5 +1,5 @@
 // Compares the packed package with sqlite-wasm and IndexedDB in Chromium, and prints the figures of
-// docs/reference/javascript-benchmark.md.
+// docs/reference/performance.md.
 import { readdirSync, readFileSync } from "node:fs";
 import path from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
