@@ -1,7 +1,7 @@
 import { setImmediate } from "node:timers/promises";
 import { promisify } from "node:util";
 import { expect, test } from "vitest";
-import { openFileSystem } from "../src/browser/opfs.ts";
+import { openFileSystem, SNAPSHOT_IN_PROGRESS } from "../src/browser/opfs.ts";
 import { FakeDirectory } from "./fake-opfs.ts";
 
 const MIB = 1 << 20;
@@ -18,7 +18,7 @@ async function openFull() {
   const call = (name: string, ...args: unknown[]) => promisify(Reflect.get(fs, name))(...args);
   const create = (path: string) => call("open", path, fs.constants.O_CREAT | fs.constants.O_WRONLY);
   await call("mkdir", "/snapshot");
-  const [log, snapshot] = [await create("/log"), await create("/snapshot/own.part")];
+  const [log, snapshot] = [await create("/log"), await create(SNAPSHOT_IN_PROGRESS)];
   quota.free = 0;
 
   return {

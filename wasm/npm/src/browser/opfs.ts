@@ -16,7 +16,7 @@ const constants = {
 };
 
 /** The file to which the node writes a snapshot, as in SaveSnapshot in server/internal/files. */
-const SNAPSHOT_IN_PROGRESS = "/snapshot/own.part";
+export const SNAPSHOT_IN_PROGRESS = "/snapshot/own.part";
 
 // An entry has no handle if it was created after `Files` began to discard changes.
 interface Directory {

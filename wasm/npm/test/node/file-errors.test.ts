@@ -4,6 +4,7 @@ import { constants, tmpdir } from "node:os";
 import path from "node:path";
 import { getSystemErrorMap } from "node:util";
 import { afterAll, afterEach, expect, test, vi } from "vitest";
+import { SNAPSHOT_IN_PROGRESS } from "../../src/browser/opfs.ts";
 import { NoSpaceError, open } from "../../src/node/index.ts";
 
 const root = fs.mkdtempSync(path.join(tmpdir(), "castaway-errors-"));
@@ -24,7 +25,8 @@ test.for([
 
   const { openSync } = fs;
   const opening = vi.spyOn(fs, "openSync").mockImplementation((file, ...rest) => {
-    if (String(file).endsWith("own.part")) throw error;
+    // This also checks that the path by which browsers recognize a snapshot is the one that Go uses.
+    if (String(file).endsWith(SNAPSHOT_IN_PROGRESS)) throw error;
     return openSync(file, ...rest);
   });
   await expect(db.reclaimSpace()).rejects.toThrow(NoSpaceError);
