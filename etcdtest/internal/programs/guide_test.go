@@ -32,7 +32,7 @@ func TestGuideCode(t *testing.T) {
 		}
 	}
 
-	_, readme, _ := strings.Cut(read(t, "../../../README.md"), "## Fault-injection tests")
+	_, readme, _ := strings.Cut(read(t, "../../../README.md"), "## Testing your etcd code")
 	readme, _, _ = strings.Cut(readme, "\n## ")
 	for _, text := range []string{read(t, runGuide), read(t, exploreGuide), readme} {
 		blocks := strings.Split(text, "```go\n")[1:]
