@@ -20,7 +20,7 @@ import (
 func Challenge(bug string) (*scenario.Scenario, error) {
 	b, ok := bugs.Find(bug)
 	if !ok {
-		return nil, fmt.Errorf("there is no bug %q: castaway bugs lists all of them", bug)
+		return nil, fmt.Errorf("there is no bug %q: run castaway bugs for a list", bug)
 	}
 	task, err := buildChallenge(&b)
 	if err != nil {
@@ -34,7 +34,7 @@ func buildChallenge(b *bugs.Bug) (*scenario.Scenario, error) {
 	case !slices.Contains(check.Properties(), b.Violates) || b.Violates == "Liveness":
 		return nil, fmt.Errorf("%s is not checked after each event", b.Violates)
 	case b.BeyondModel:
-		return nil, errors.New("it is a fault that no cluster survives, not a wrong rule")
+		return nil, errors.New("it is a fault that no cluster can survive, rather than a broken rule")
 	}
 
 	text, _ := examples.Bug(b.Name)
@@ -52,7 +52,7 @@ func buildChallenge(b *bugs.Bug) (*scenario.Scenario, error) {
 	draft.Length = 60 * unit.Second
 	if example.Config().Benign {
 		draft = draft.With(
-			hint("Tied elections are not the bug: timeouts are not random here. Make a member time out."))
+			hint("Tied elections aren't the bug, since timeouts aren't random here. Make a member time out."))
 	}
 
 	task, err := draft.WithoutKeywords("at").Parse()

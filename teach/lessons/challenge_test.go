@@ -33,11 +33,11 @@ func TestChallenges(t *testing.T) {
 
 func TestRefusedChallenges(t *testing.T) {
 	for bug, want := range map[string]string{
-		"no-such-bug":        `there is no bug "no-such-bug": castaway bugs lists all of them`,
+		"no-such-bug":        `there is no bug "no-such-bug": run castaway bugs for a list`,
 		"torn-tail-rejected": "Liveness is not checked after each event",
 		"quorum-miscounted":  "it is too easy",
 		"deposed-appends":    "writing to every member solves it",
-		"lying-fsync":        "a fault that no cluster survives",
+		"lying-fsync":        "a fault that no cluster can survive",
 	} {
 		if _, err := Challenge(bug); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v, want %s", bug, err, want)

@@ -26,7 +26,7 @@ var genericSubmissions = []genericSubmission{
 	{"writing to every member", "client you@S1 put k 1; client you@S2 put k 2; client you@S3 put k 3"},
 	{"crashing the leader repeatedly", elect + genericWrite + "; crash leader; restart"},
 	{"isolating the leader repeatedly", elect + "isolate leader; " + genericWrite + "; heal"},
-	{"crashing one member after the other", elect + "crash S2; " + genericWrite + "; crash S3; " + genericWrite},
+	{"crashing one member after another", elect + "crash S2; " + genericWrite + "; crash S3; " + genericWrite},
 	{"crashing everything", elect + genericWrite + "; crash S1 S2 S3; restart; timeout S2"},
 	{"starting elections", elect + "timeout S1; " + genericWrite + "; timeout S2; timeout S3"},
 	{

@@ -36,7 +36,7 @@ func ForStudent(task *scenario.Scenario, id string) (*scenario.Scenario, error) 
 			return own, nil
 		}
 	}
-	return nil, fmt.Errorf("the task depends on its seed: none of %d others works for %q", SeedsPerStudent, id)
+	return nil, fmt.Errorf("the task depends on its seed: none of the %d seeds tried for %q work", SeedsPerStudent, id)
 }
 
 // CheckTask returns an error if task is unfit for grading: if it exceeds the limits on a submission, or earns a goal

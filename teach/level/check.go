@@ -27,7 +27,7 @@ func check(p *position, withRemedy func() *position) *Win {
 
 	if p.isUnservedForLackOfRule(control) {
 		client := p.failed.Client
-		return &Win{Text: client + " is not served, although a majority is connected.", Unserved: client}
+		return &Win{Text: client + " isn’t served, even though a majority is connected.", Unserved: client}
 	}
 	return nil
 }

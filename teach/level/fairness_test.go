@@ -161,7 +161,7 @@ func TestSurprisesAreExplained(t *testing.T) {
 	for _, test := range []struct{ lesson, moves, want string }{
 		{"2", "cut S1; write Ann sushi S1; join S1", "S1 keeps sushi for now"},
 		{"5", "ask S1; reboot S2; ask S3", "S1 has won the same term, and keeps its crown"},
-		{"5", "ask S1; ask S3; ask S3; write Ann pizza S1", "S1 does not lead, so Ann goes to S3"},
+		{"5", "ask S1; ask S3; ask S3; write Ann pizza S1", "S1 isn’t the leader, so Ann goes to S3"},
 		{"7", "join S3; ask S3", "S1 and S2 store cola"},
 		{"8", "restart S3; ask S3; read Bob S3", "has committed its log without sushi"},
 		{"8", "ask S1; wait", "S2 hears that sushi is committed"},

@@ -105,7 +105,7 @@ func grade(length int, after func(count int) (p, control *position, err error)) 
 	}
 
 	if result.Win == nil {
-		result.Reason = "no client is harmed or unserved for lack of the rule, even if it reads at every member"
+		result.Reason = "the missing rule harms no client and leaves none unserved, even if they read from every member"
 	}
 	return result, nil
 }
@@ -120,7 +120,7 @@ func (g *Game) attackOf(c *raftsim.Config) (attack []action.Scheduled, _ error) 
 		}
 		if !isAllowed(s.Action) {
 			return nil, fmt.Errorf("remove %q: a lesson allows only crashes, restarts, timeouts, partitions, latency, "+
-				"faults of single messages, puts, and linearizable gets of one key", line)
+				"faults in individual messages, puts, and linearizable gets of one key", line)
 		}
 
 		if invoke, ok := s.Action.(action.Invoke); ok && !raftplay.HasCard(invoke.Client) {
@@ -165,7 +165,7 @@ func (g *Game) runAttack(clients []raftsim.Client, attack []action.Scheduled, en
 	extra := raftsim.Client{Name: labClient, Manual: true, Timeout: unit.Second}
 	for _, client := range slices.Concat(clients, g.config.Clients, []raftsim.Client{extra}) {
 		if !client.Manual {
-			return nil, errors.New("a lesson's clients are manual: remove the client " + client.Name)
+			return nil, errors.New("a lesson allows only manual clients: remove the client " + client.Name)
 		}
 		if !slices.ContainsFunc(c.Clients, func(other raftsim.Client) bool { return other.Name == client.Name }) {
 			c.Clients = append(c.Clients, raftsim.Client{Name: client.Name, Manual: true, Timeout: client.Timeout})
@@ -174,7 +174,7 @@ func (g *Game) runAttack(clients []raftsim.Client, attack []action.Scheduled, en
 
 	w, err := raftsim.New(c)
 	if err != nil {
-		return nil, fmt.Errorf("it does not fit the lesson's cluster: %w", err)
+		return nil, fmt.Errorf("the run doesn't fit the lesson's cluster: %w", err)
 	}
 
 	end = max(end, g.path[0].world.Now()) // the opening always runs to its end

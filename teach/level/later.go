@@ -40,8 +40,8 @@ func (p *position) problemOfRead(id raft.ID) laterProblem {
 		return laterProblem{}
 	}
 
-	const problem = "a leader that reaches too few others can’t know whether its plan is old."
-	return laterProblem{text: "You have found a problem of lesson 9: " + problem}
+	const problem = "a leader that can’t reach enough members can’t tell whether its plan is out of date."
+	return laterProblem{text: "You’ve run into a problem from lesson 9: " + problem}
 }
 
 // watchElection keeps p.committed up to date, and sets p.wrongWinner if e elects a member that lacks that entry.
@@ -74,7 +74,7 @@ func (p *position) checkWinner() {
 	if ignoresLogs := remedy.config.Rules.Raft.UpToDate(raft.Position{}, p.committed); ignoresLogs {
 		lesson = "6"
 	}
-	text := "You have found the problem of lesson " + lesson + ": " + raft.Name(p.wrongWinner) +
-		" leads, but lacks a committed write. This lesson is about another problem."
+	text := "You’ve run into the problem from lesson " + lesson + ": " + raft.Name(p.wrongWinner) +
+		" is the leader but is missing a committed write. This lesson is about something else."
 	p.later = laterProblem{text: text, isFinal: true}
 }

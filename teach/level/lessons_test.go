@@ -325,34 +325,34 @@ func TestGradeScenario(t *testing.T) {
 	const split = "at 2s partition S1 S2 | S3 S4; at 3s timeout S4; at 4s client Ann@S4 put lunch pizza; "
 	for _, test := range []struct{ lesson, actions, want string }{
 		{"14", split + "at 5s client Bob@S1 put lunch sushi", "but then Bob read"},
-		{"14", "at 2s partition S1 S2 | S3 S4; at 3s timeout S4; at 5s heal", "no client is harmed"},
+		{"14", "at 2s partition S1 S2 | S3 S4; at 3s timeout S4; at 5s heal", "harms no client"},
 		{
 			"14", "at 2s client Ann@S1 put lunch pizza; at 3s isolate S1; at 4s timeout S3; at 5s client Bob@S3 put lunch sushi",
-			"no client is harmed",
+			"harms no client",
 		},
 		// Any cluster fails without a majority, and gives old values to a serializable read.
-		{"14", "at 2s crash S2 S3 S4; at 3s client Ann@S1 put lunch pizza", "no client is harmed"},
+		{"14", "at 2s crash S2 S3 S4; at 3s client Ann@S1 put lunch pizza", "harms no client"},
 		{"14", split + "at 5s client Bob@S1 get lunch --consistency=s", "a lesson allows only"},
 		{"14", "at 2s client Ann@S1 del lunch", "a lesson allows only"},
 		{"9", "at 2s when op-completed by Bob link drop 100%; at 2s client Bob@S2 get lunch", "a lesson allows only"},
 		{"9", "at 2s link drop 100%; at 3s client Ann@S1 put lunch sushi", "a lesson allows only"},
-		{"14", "at 2s link latency 50m; at 3s client Ann@S1 put lunch sushi", "no client is harmed"},
-		{"14", "client Eve register k", "are manual"},
-		{"2", "at 2s crash S4", "does not fit"},
+		{"14", "at 2s link latency 50m; at 3s client Ann@S1 put lunch sushi", "harms no client"},
+		{"14", "client Eve register k", "only manual clients"},
+		{"2", "at 2s crash S4", "doesn't fit"},
 		// The rules of the submission are ignored.
-		{"6", "rule quorum true; at 4s client Ann@S3 put lunch sushi", "no client is harmed"},
+		{"6", "rule quorum true; at 4s client Ann@S3 put lunch sushi", "harms no client"},
 		{"2", "at 2s timeout S2; at 3s isolate S2; at 4s client Bob@S2 put x 1; at 5s timeout S1", "but then Bob read"},
 		// The console's client counts, and so does damage that later faults hide.
 		{"9", "at 2s isolate S3; at 3s client you@S1 put lunch sushi; at 4s crash S1 S2 S3", "Cleo was told OK"},
-		{"12", "at 2s isolate S2; at 3s timeout S2; at 4s heal; at 5s client Ann@S1 put x 1; at 6s crash S1 S2", "not served"},
+		{"12", "at 2s isolate S2; at 3s timeout S2; at 4s heal; at 5s client Ann@S1 put x 1; at 6s crash S1 S2", "isn’t served"},
 		// A redirect is no outage, with or without the rule.
-		{"12", "at 2s timeout S3; at 5s client Ann@S1 put lunch pizza", "no client is harmed"},
-		{"12", "at 2s isolate S3; at 3s timeout S3; at 4s heal; at 5s client Ann@S2 put x 1", "not served"},
-		{"12", "at 2s timeout S3; at 3s isolate S3; at 4s client Ann@S3 put x 1; at 5s disconnect Ann; at 6s heal", "no client is harmed"},
+		{"12", "at 2s timeout S3; at 5s client Ann@S1 put lunch pizza", "harms no client"},
+		{"12", "at 2s isolate S3; at 3s timeout S3; at 4s heal; at 5s client Ann@S2 put x 1", "isn’t served"},
+		{"12", "at 2s timeout S3; at 3s isolate S3; at 4s client Ann@S3 put x 1; at 5s disconnect Ann; at 6s heal", "harms no client"},
 		// This is the problem of lesson 6.
-		{"5", "at 2s timeout S1; at 3s client Ann@S1 put x 1; at 4s timeout S3; at 5s timeout S3", "no client is harmed"},
-		{"4", "at 2s crash S1; at 4s client Ann@S5 put lunch pizza", "Ann is not served"},
-		{"4", "at 2s crash S2; at 4s client Ann@S2 put lunch pizza", "no client is harmed"},
+		{"5", "at 2s timeout S1; at 3s client Ann@S1 put x 1; at 4s timeout S3; at 5s timeout S3", "harms no client"},
+		{"4", "at 2s crash S1; at 4s client Ann@S5 put lunch pizza", "Ann isn’t served"},
+		{"4", "at 2s crash S2; at 4s client Ann@S2 put lunch pizza", "harms no client"},
 	} {
 		const head = "castaway 1\nmembers 5\nclient Ann Bob manual timeout 500ms\nrun 8s\n"
 		s, err := scenario.Parse(head + strings.ReplaceAll(test.actions, "; ", "\n"))

@@ -134,15 +134,15 @@ func (p *position) offers() (list []move) {
 func (p *position) obstacle(m move) string {
 	switch isUp, isCut := p.isUp(m.member), slices.Contains(p.cut, m.member); {
 	case m.verb == restart && isUp:
-		return "is running already"
+		return "is already running"
 	case m.verb != restart && !isUp:
 		return "is down"
 	case m.verb == ask && p.leads(m.member):
-		return "leads already"
+		return "is already the leader"
 	case m.verb == join && !isCut:
-		return "is connected already"
+		return "is already connected"
 	case (m.verb == cut || m.verb == split) && isCut:
-		return "is cut off already"
+		return "is already cut off"
 	}
 	return ""
 }

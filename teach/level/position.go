@@ -143,7 +143,7 @@ func (p *position) playOnMember(m move) {
 	isConnectedLeader := func(id raft.ID) bool { return p.leads(id) && !slices.Contains(p.cut, id) }
 	if p.game.has(Takeovers) && len(p.members(isConnectedLeader)) == 0 {
 		if successor := p.elect(); successor == 0 {
-			p.say("Too few are left to take over.")
+			p.say("There aren’t enough servers left for one to take over.")
 		}
 	}
 }
@@ -151,7 +151,7 @@ func (p *position) playOnMember(m move) {
 // rewire makes a move that changes whom a member can reach.
 func (p *position) rewire(m move) {
 	p.say(raft.Name(m.member) + map[string]string{
-		cut: " is cut off, and doesn’t know it.", split: " changes sides.", join: " is reconnected.",
+		cut: " is cut off but doesn’t know it.", split: " changes sides.", join: " is reconnected.",
 	}[m.verb])
 	p.cut = slices.DeleteFunc(p.cut, func(id raft.ID) bool { return id == m.member })
 
@@ -215,7 +215,7 @@ func (p *position) noteLostSectors(id raft.ID) {
 func (p *position) playRequest(m move) {
 	// Under another rule, an earlier attempt may have succeeded. A client that has its OK does not retry.
 	if op, _ := p.lastWrite(Write{Value: m.value}); m.verb == write && raftplay.HasSucceeded(&op) {
-		p.say(m.client + " has an OK for " + m.value + " already, so this move is skipped.")
+		p.say(m.client + " already got an OK for " + m.value + ", so this move is skipped.")
 		return
 	}
 
@@ -228,9 +228,9 @@ func (p *position) playRequest(m move) {
 			m.member = leader
 		}
 		if !p.leads(chosen) && p.leads(m.member) {
-			reason := " does not lead"
+			reason := " isn’t the leader"
 			if m.verb == read && p.game.has(ReadsAnywhere) {
-				reason = " can’t ask a working leader"
+				reason = " can’t reach a working leader"
 			}
 			p.say(raft.Name(chosen) + reason + ", so " + m.client + " goes to " + raft.Name(m.member) + ".")
 		}
@@ -250,7 +250,7 @@ func (p *position) playRequest(m move) {
 		p.failed = &invoke
 	}
 	if p.failed != nil && !p.game.hasReader() && !slices.Contains(p.majority(), m.member) {
-		p.say("That can’t count: " + raft.Name(m.member) + " reaches no quorum, so no rule would help.")
+		p.say("That doesn’t count: " + raft.Name(m.member) + " can’t reach a quorum, so no rule would help.")
 	}
 }
 

@@ -76,7 +76,7 @@ func (p *position) describeWrite() string {
 
 	text := fmt.Sprintf("%s %s stored %s", english.List(holders), english.Plural(len(holders), "has", "have"), w.Value)
 	if op, _ := p.lastWrite(w); !raftplay.HasSucceeded(&op) {
-		text += ", but " + c.Name + " has no OK for it"
+		text += ", but " + c.Name + " hasn’t received an OK for it"
 	}
 	return text + "."
 }

@@ -162,7 +162,7 @@ func (p *position) describeDuplicate() string {
 	for _, c := range p.game.level.Clients {
 		for _, w := range c.Writes {
 			if copies := committedCopies(members, w); len(copies) > 1 {
-				return fmt.Sprintf("%s are the same %s: %s has retried one write, and each attempt took effect.",
+				return fmt.Sprintf("%s are the same %s: %s retried a write, and each attempt took effect.",
 					english.List(copies), w.Value, c.Name)
 			}
 		}
@@ -193,9 +193,9 @@ func (p *position) deadEnd() string {
 	case p.later.isFinal:
 		return p.later.text
 	case p.world.HasEnded():
-		return "The members are in a state from which they can’t continue."
+		return "The members are stuck and can’t continue."
 	case len(p.moves) >= maxMoves:
-		return "This game has no room for more moves."
+		return "You’ve reached the limit on moves."
 	}
 
 	// While a client still has a write to send, that write may fail or get lost.
@@ -247,8 +247,8 @@ func (p *position) link() (string, error) {
 }
 
 // labCaption explains a run with a wrong rule to a learner who opens it in the lab.
-const labCaption = "This cluster has only the rules from the lesson. " +
-	"The lab reports the first moment at which it is unsafe, which may be before your moves."
+const labCaption = "This cluster follows only the rules from the lesson. " +
+	"The lab reports the first moment it becomes unsafe, which may be before your moves."
 
 // LabLink returns the URL fragment, without its #, that opens the scenario of a lesson in the lab at the given time.
 func LabLink(text string, at unit.Time) (string, error) {
