@@ -222,10 +222,10 @@ func TestSameVerdicts(t *testing.T) {
 					continue
 				}
 				inBrowser, inGo := verdicts(t, name, i)
-				if !strings.HasSuffix(inBrowser, "hold.") {
+				if !strings.HasSuffix(inBrowser, "schedules pass.") {
 					wrong++
 				}
-				if inGo == "" || strings.HasPrefix(inGo, "All") != strings.HasSuffix(inBrowser, "hold.") {
+				if inGo == "" || strings.HasPrefix(inGo, "All") != strings.HasSuffix(inBrowser, "schedules pass.") {
 					t.Errorf("answer %d: the browser says %q, and Explore %q", i, inBrowser, inGo)
 				}
 			}
@@ -242,7 +242,7 @@ func TestSameCounts(t *testing.T) {
 	names := []string{"aba", "counter", "pay-once", "transfer"} // the last three have thousands of schedules each
 	for _, name := range names[:depth.Count(1, len(names))] {
 		t.Run(name, func(t *testing.T) {
-			if inBrowser, inGo := verdicts(t, name, 0, "-unreduced"); inBrowser != inGo+" hold." {
+			if inBrowser, inGo := verdicts(t, name, 0, "-unreduced"); inBrowser != inGo+" pass." {
 				t.Errorf("the browser says %q, and Explore %q", inBrowser, inGo)
 			}
 		})

@@ -115,7 +115,7 @@ func (c *check) result() *Result {
 	}
 	if compare := interleave.UntestedCompare(c.searches); r.Status == Passed && c.answer.IsTyped() && compare != "" {
 		r.Status = Undecided
-		r.Headline = "No schedule makes “" + compare + "” false, so it was not tested. Leave it out."
+		r.Headline = "“" + compare + "” is never false in any schedule, so it was not tested. Remove it."
 	}
 	return r
 }
@@ -124,21 +124,21 @@ func formatHeadline(r *Result) string {
 	total := english.Number(r.Total)
 	switch {
 	case r.Status == Undecided:
-		return "There are too many schedules to check. That is not a pass."
+		return "There are too many schedules to check, so this doesn’t count as a pass."
 	case r.Total == 0:
-		return "At least one schedule does harm."
+		return "At least one schedule fails."
 	case r.Total == 1 && r.Failing == 0:
-		return "The only schedule holds."
+		return "The only schedule passes."
 	case r.Total == 1:
-		return "The only schedule does harm."
+		return "The only schedule fails."
 	case r.Failing == 0:
-		return "All " + total + " schedules hold."
+		return "All " + total + " schedules pass."
 	case r.Failing == r.Total:
-		return "All " + total + " schedules do harm."
+		return "All " + total + " schedules fail."
 	case r.Failing == 1:
-		return "1 of " + total + " schedules does harm."
+		return "1 of " + total + " schedules fails."
 	default:
-		return english.Number(r.Failing) + " of " + total + " schedules do harm."
+		return english.Number(r.Failing) + " of " + total + " schedules fail."
 	}
 }
 
@@ -190,7 +190,7 @@ func (c *check) explainHarm(steps []*interleave.Step) *Harm {
 	}
 	if names := last.Before.Task.UnmarkedVariables(); names != nil && c.answer.IsTyped() {
 		sentences = append(sentences,
-			fmt.Sprintf("`%s` is plain text in your answer. For the variable, write `$%[1]s`.", names[0]))
+			fmt.Sprintf("`%s` is plain text in your answer. To use the variable, write `$%[1]s`.", names[0]))
 	}
 	return &Harm{last.Harm().Headline, strings.TrimSpace(strings.Join(sentences, " "))}
 }

@@ -60,7 +60,8 @@ func (s *schedule) drawRevisions() (revisions []Revision) {
 	return revisions
 }
 
-// formatRevision returns a label such as "ann 10, bob 30". If the task is about one key, it names the writer instead.
+// formatRevision returns a label such as "ann = 10, bob = 30". If the task is about one key, a client's write is
+// labeled with its writer instead, as in "Ann: 4".
 func (s *schedule) formatRevision(events []kv.Event, deletion string) string {
 	var changes []string
 	for _, e := range events {
@@ -70,10 +71,8 @@ func (s *schedule) formatRevision(events []kv.Event, deletion string) string {
 		switch {
 		case e.Kind == kv.EventDelete:
 			changes = append(changes, e.KV.Key+" "+deletion)
-		case !isOnlyKey || value == writer:
-			changes = append(changes, e.KV.Key+": "+value)
-		case writer == "":
-			changes = append(changes, "at first "+value)
+		case !isOnlyKey || writer == "" || value == writer:
+			changes = append(changes, e.KV.Key+" = "+value)
 		default:
 			changes = append(changes, writer+": "+value)
 		}

@@ -15,7 +15,7 @@ import (
 func messagesOf(step *interleave.Step) (request, response *Message) {
 	switch kind := step.Move.Kind; {
 	case step.Watch != nil:
-		return &Message{Text: "news " + formatWatchStart(step.Watch.Start)}, responseOf(step)
+		return &Message{Text: "listen " + formatWatchStart(step.Watch.Start)}, responseOf(step)
 	case step.Request == nil || kind == move.Expire || kind == move.Delay:
 		return nil, nil
 	case kind == move.LoseRequest:

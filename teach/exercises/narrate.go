@@ -43,13 +43,13 @@ func describeMove(step *interleave.Step, name string) string {
 	case kind == move.Expire && step.Events == nil:
 		return name + " dozes off."
 	case kind == move.Expire:
-		return fmt.Sprintf("%s dozes off, and the time runs out. The store %s.", name, english.List(effectsOf(step)))
+		return fmt.Sprintf("%s dozes off, and the timer runs out. The store %s.", name, english.List(effectsOf(step)))
 	case step.Request == nil && step.Watch == nil:
-		return name + "’s request is not valid."
+		return name + "’s request isn’t valid."
 	case kind == move.LoseRequest:
-		return fmt.Sprintf("%s’s request is lost. %[1]s hears nothing.", name)
+		return fmt.Sprintf("%s’s request is lost, so %[1]s hears nothing.", name)
 	case kind == move.Delay:
-		return fmt.Sprintf("%s’s request gets stuck on the way. %[1]s hears nothing.", name)
+		return fmt.Sprintf("%s’s request gets stuck on the way, so %[1]s hears nothing.", name)
 	case kind == move.LoseResponse:
 		return describeExecution(step, name, name) + " The response is lost."
 	case kind == move.Arrive:
@@ -77,7 +77,7 @@ func describeExecution(step *interleave.Step, subject, object string) string {
 		}
 		return refusal + " " + sentence
 	case effects == nil:
-		return subject + " changes no key."
+		return subject + " doesn’t change any keys."
 	default:
 		return sentence
 	}

@@ -114,7 +114,7 @@ const (
 // Result is what a check has found.
 type Result struct {
 	Status Status `json:"status"`
-	// Headline says so in words, such as "8 of 68 schedules do harm."
+	// Headline says so in words, such as "8 of 68 schedules fail."
 	Headline string `json:"headline"`
 	// Scope names the faults and the starting states that were tried.
 	Scope string `json:"scope"`

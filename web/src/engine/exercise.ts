@@ -146,7 +146,7 @@ export interface Person {
 /** Result is what a check has found. */
 export interface Result {
   status: Status;
-  /** Headline says so in words, such as "8 of 68 schedules do harm." */
+  /** Headline says so in words, such as "8 of 68 schedules fail." */
   headline: string;
   /** Scope names the faults and the starting states that were tried. */
   scope: string;

@@ -33,13 +33,13 @@ func TestGradeExercise(t *testing.T) {
 	})
 
 	const want = `id,goals,all,hash,seed,reason
-anna,1,yes,,,"All 4,506 schedules hold. We tried every order of the requests, with no faults. The fix also holds from 1 other starting state."
-ben,0,no,,,"774 of 924 schedules do harm. An update is lost. B added 1 to the 98 that it had read, but ` + "`n`" + ` was already 99. Both clients were told that they succeeded."
+anna,1,yes,,,"All 4,506 schedules pass. We tried every order of the requests, with no faults. The fix also holds from 1 other starting state."
+ben,0,no,,,"774 of 924 schedules fail. An update is lost. B added 1 to the 98 it had read, but ` + "`n`" + ` was already 99. Both clients were told they had succeeded."
 cleo,0,no,,,it contains no answer
-dan,1,yes,,,"All 4,506 schedules hold. We tried every order of the requests, with no faults. The fix also holds from 1 other starting state."
+dan,1,yes,,,"All 4,506 schedules pass. We tried every order of the requests, with no faults. The fix also holds from 1 other starting state."
 eve,0,no,,,"eve.answer:2:1: a transaction can't set variables: write only the request, such as get n"
 fay,0,review,,,"fay.answer:1:1: not an answer: expected ""txn"" and the name of a transaction"
-gus,0,no,,,"All 2,704,156 schedules do harm. A’s transaction should have succeeded. Nobody had changed ` + "`n`" + ` since A read it."
+gus,0,no,,,"All 2,704,156 schedules fail. A’s transaction should have succeeded. Nobody had changed ` + "`n`" + ` since A read it."
 `
 
 	source, err := outputOf(newExercisesCommand(), "counter")

@@ -107,7 +107,7 @@ describe.each(Object.entries(drivers))("%s", (engine, start) => {
     await open("lessons.html#cas-1-missing-pizza");
     for (const name of ["Ann", "Bob", "Ann", "Bob"]) await click(`//button[@data-move="send-${name}"]`);
     for (const label of ["Find a fix", "sees no change", "start over", "Attack my fix"]) await press(label);
-    await see("All 6 schedules hold");
+    await see("All 6 schedules pass");
   });
 
   test("Be the checker", async () => {
