@@ -1,6 +1,7 @@
 package kv
 
-// Alarm is a type of etcd alarm, such as NOSPACE. A raised alarm is replicated, and stays until a client disarms it.
+// Alarm is a type of etcd alarm, such as NOSPACE. Once raised, an alarm is replicated and stays active until a client
+// disarms it.
 type Alarm uint8
 
 // The alarms. In a request that lists alarms, NoAlarm means all of them.
@@ -12,7 +13,7 @@ const (
 	Corrupt
 )
 
-// AlarmAction selects whether an AlarmRequest lists, raises or disarms alarms.
+// AlarmAction selects whether an AlarmRequest lists, raises, or disarms alarms.
 type AlarmAction uint8
 
 // The actions on alarms.
@@ -22,7 +23,7 @@ const (
 	DisarmAlarm
 )
 
-// AlarmRequest lists, raises or disarms alarms.
+// AlarmRequest lists, raises, or disarms alarms.
 type AlarmRequest struct {
 	Action AlarmAction
 	// Member is the ID of the member whose alarm is raised or disarmed. ListAlarms ignores it.
@@ -30,7 +31,7 @@ type AlarmRequest struct {
 	Alarm  Alarm
 }
 
-// MemberAlarm is an alarm of one member.
+// MemberAlarm is an alarm raised for a particular member.
 type MemberAlarm struct {
 	Member uint64
 	Alarm  Alarm
@@ -39,7 +40,7 @@ type MemberAlarm struct {
 // AlarmResponse is the response to an AlarmRequest.
 type AlarmResponse struct {
 	Header
-	// Alarms that were listed, raised or disarmed.
+	// Alarms contains the alarms that were listed, raised, or disarmed.
 	Alarms []MemberAlarm
 }
 

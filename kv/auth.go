@@ -5,10 +5,11 @@ import (
 	"strings"
 )
 
-// AuthAction selects what an AuthRequest does. Each action is the RPC of that name in etcd's Auth service.
+// AuthAction selects what an AuthRequest does. Each action corresponds to the RPC of the same name in etcd's Auth
+// service.
 type AuthAction uint8
 
-// The actions on authentication, users and roles. Their values are part of the log's format.
+// The actions on authentication, users, and roles. Their values are part of the log format.
 const (
 	AuthStatus AuthAction = iota
 	AuthEnable
@@ -48,7 +49,8 @@ func (a AuthAction) isRead() bool {
 	return a == AuthStatus || a == UserList || a == UserGet || a == RoleList || a == RoleGet
 }
 
-// Access is what a Permission allows. As in etcd, any other value can be granted, and allows nothing.
+// Access is the kind of access that a Permission grants. As in etcd, values other than those below can be granted but
+// allow nothing.
 type Access uint8
 
 // The kinds of access, with etcd's values.
@@ -72,12 +74,12 @@ type Permission struct {
 // String returns the permission as the arguments of `etcdctl role grant-permission`.
 func (p Permission) String() string { return p.Access.String() + " " + p.Span.String() }
 
-// PasswordLabel is the prefix of an AuthRequest.Hash that is a placeholder instead of a real hash, and so reveals
-// nothing about the password. Simulated clusters use such placeholders, so that their runs can be saved and shared.
+// PasswordLabel is a prefix that marks AuthRequest.Hash as a placeholder rather than a real hash. Because placeholders
+// reveal nothing about the password, simulated clusters use them so that runs can be saved and shared.
 const PasswordLabel = "label:"
 
-// AuthRequest reads or changes users, roles, or whether authentication is enabled. Each action ignores the fields that
-// it does not need.
+// AuthRequest reads or changes users and roles, or turns authentication on or off. Each action ignores the fields it
+// doesn't need.
 type AuthRequest struct {
 	Action     AuthAction
 	User, Role string
@@ -85,20 +87,21 @@ type AuthRequest struct {
 	Hash string
 	// NoPassword makes UserAdd create a user who can only authenticate with a certificate.
 	NoPassword bool
-	// Permission is granted or revoked. A revocation ignores its Access.
+	// Permission is the permission to grant or revoke. Its Access is ignored when revoking.
 	Permission Permission
 }
 
-// AuthResponse is the response to an AuthRequest. Its header has the store's revision, which the request never changes.
+// AuthResponse is the response to an AuthRequest. Its header contains the store's revision, which auth requests never
+// change.
 type AuthResponse struct {
 	Header
-	// Enabled and AuthRevision are the result of AuthStatus. The revision begins at 1, and counts the changes of users
-	// and roles.
+	// Enabled and AuthRevision are the result of AuthStatus. AuthRevision starts at 1 and increases with each change to
+	// users and roles.
 	Enabled      bool
 	AuthRevision uint64
 	// Names lists the users for UserList, and the roles for RoleList and UserGet, in ascending order.
 	Names []string
-	// Permissions is the result of RoleGet, in ascending order of keys.
+	// Permissions is the result of RoleGet, sorted by key.
 	Permissions []Permission
 }
 

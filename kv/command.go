@@ -1,15 +1,15 @@
 package kv
 
-// CommandRequest is a command for a user-defined state machine, which is replicated together with the store. The
-// store does not interpret it.
+// CommandRequest is a command for a user-defined state machine that is replicated alongside the store. The store itself
+// doesn't interpret the command.
 type CommandRequest struct {
 	Command string
-	// Query means that the command changes nothing, so that it needs no log entry.
+	// Query marks the command as read-only, which means it doesn't need a log entry.
 	Query bool
 }
 
-// CommandResponse is the response to a CommandRequest. Its revision is that of the store, which the
-// command does not change.
+// CommandResponse is the response to a CommandRequest. Its header contains the store's revision, which commands never
+// change.
 type CommandResponse struct {
 	Header
 	Result string

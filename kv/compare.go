@@ -5,7 +5,7 @@ import (
 	"strconv"
 )
 
-// Number returns the field of pair that t selects: its version, one of its revisions, or its lease. It is 0 for
+// Number returns the field of pair that t selects: its version, one of its revisions, or its lease. It returns 0 for
 // TargetValue.
 func (t Target) Number(pair KeyValue) int64 {
 	switch t {
@@ -30,7 +30,7 @@ func (t Target) FieldName() string {
 	return t.String()
 }
 
-// Holds reports whether c is true for one key. For a key that does not exist, all numbers in pair are 0.
+// Holds reports whether c is true for one key. To represent a missing key, pass a pair whose numeric fields are all 0.
 func (c Compare) Holds(pair KeyValue) bool {
 	// As in etcd, an unknown target compares as equal.
 	order := 0
@@ -62,38 +62,38 @@ func (o Operator) accepts(order int) bool {
 	}
 }
 
-// Finding explains the result of a comparison: which key decided the result, and why. [Compare.Explain] returns it.
+// Finding describes which key decided the result of a comparison, and why. It is returned by [Compare.Explain].
 type Finding struct {
 	Compare
 	Failed bool
-	// Pair is the first key-value pair for which the comparison is false. If the comparison holds, Pair is a pair with
-	// the cause ByteOrder if there is one, and otherwise the first pair. For a missing key or an empty range, only
-	// Pair.Key is set.
+	// Pair is the first key-value pair for which the comparison is false. If the comparison holds, it is a pair with
+	// the ByteOrder cause or, failing that, the first pair. For a missing key or an empty range, only Pair.Key is set.
 	Pair  KeyValue
 	Cause Cause
 	// Meant is the field that the caller probably meant to compare. It is set only if Cause is WrongField.
 	Meant Target
 }
 
-// Cause says why a comparison failed for a key, or why its success may be a surprise. It is 0 for an ordinary success.
+// Cause explains why a comparison failed for a key, or why its success might be surprising. It is 0 for an ordinary
+// success.
 type Cause uint8
 
 const (
-	// Missing means that the key does not exist, or that the range is empty.
+	// Missing means that the key doesn't exist or the range is empty.
 	Missing Cause = iota + 1
-	// Stale means that the key is not in the expected state, and that no other cause applies.
+	// Stale means that the key isn't in the expected state and no other cause applies.
 	Stale
-	// ByteOrder means that both values look like integers, and that comparing them as numbers would give the opposite
-	// result. Values are compared byte by byte, so "9" > "10" is true. ByteOrder is the only cause that a successful
-	// comparison can have.
+	// ByteOrder means that both values look like integers and comparing them as numbers would give the opposite result.
+	// Because values are compared byte by byte, "9" > "10" is true. This is the only cause that a successful comparison
+	// can have.
 	ByteOrder
 	// WrongField means that the comparison probably tests the wrong field, such as the version instead of the mod
-	// revision. The tested field has not had the expected number since the key was created, but another field has that
-	// number now.
+	// revision. It applies when the tested field has never had the expected value since the key was created, but
+	// another field has that value now.
 	WrongField
 )
 
-// Explain evaluates c and says why it holds or fails. pairs must be the key-value pairs that exist in c's span.
+// Explain evaluates c and reports why it holds or fails. pairs must contain the key-value pairs in c's span.
 func (c Compare) Explain(pairs []KeyValue) Finding {
 	if len(pairs) == 0 {
 		pairs = []KeyValue{{Key: c.Key}}

@@ -8,7 +8,7 @@ import (
 	"github.com/castaway-kv/castaway/kv/watch"
 )
 
-// A put, a compare-and-swap that succeeds once, and a watcher that sees every change.
+// This example writes a key and attempts the same compare-and-swap twice, while a watcher records every change.
 func Example() {
 	store := machine.New(machine.DefaultConfig(1))
 	apply := func(r kv.Request) {

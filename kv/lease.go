@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// LeaseID identifies a lease. 0 means no lease. IDs can be negative.
+// LeaseID identifies a lease. IDs can be negative, and 0 means no lease.
 type LeaseID int64
 
 // String returns the ID in hexadecimal digits, as in etcdctl.
@@ -20,8 +20,8 @@ func (t TTL) Duration() time.Duration { return time.Duration(t) * time.Second }
 // MaxTTL is the longest time to live that can be requested, as in etcd.
 const MaxTTL TTL = 9_000_000_000
 
-// LeaseGrantRequest creates a lease, to which keys can then be attached. When the lease
-// expires, all of them are deleted in one revision.
+// LeaseGrantRequest creates a lease that keys can be attached to. When the lease expires, all of its keys are deleted
+// in one revision.
 type LeaseGrantRequest struct {
 	// ID is the ID of the new lease. If a client sends 0, the receiving member picks a positive ID before proposing.
 	ID LeaseID
@@ -34,7 +34,7 @@ type LeaseRevokeRequest struct {
 	ID LeaseID
 }
 
-// LeaseKeepAliveRequest renews a lease, which then has its full time to live again.
+// LeaseKeepAliveRequest renews a lease, resetting it to its full time to live.
 type LeaseKeepAliveRequest struct {
 	ID LeaseID
 }
@@ -49,9 +49,9 @@ type LeaseTimeToLiveRequest struct {
 // LeaseListRequest lists all leases.
 type LeaseListRequest struct{}
 
-// LeaseCheckpointRequest records that a lease was last granted or renewed no later than Time, so that the lease's
-// deadline survives a restart. Clients don't send this request: a single node writes it to its own log. The response is
-// an empty LeaseKeepAliveResponse.
+// LeaseCheckpointRequest lets a lease's deadline survive a restart by recording that the lease was last granted or
+// renewed no later than Time. Clients don't send this request; a standalone node writes it to its own log. The response
+// is an empty LeaseKeepAliveResponse.
 type LeaseCheckpointRequest struct {
 	// ID is the lease that was renewed. If ID is 0, the request applies to all leases: Time replaces each recorded time
 	// that is later or unknown. A request whose ID and Time are both 0 therefore erases all recorded times.
@@ -66,7 +66,7 @@ type WallTime uint64
 type LeaseGrantResponse struct {
 	Header
 	ID LeaseID
-	// TTL that was granted.
+	// TTL is the time to live that was granted.
 	TTL TTL
 }
 
@@ -79,7 +79,7 @@ type LeaseRevokeResponse struct {
 type LeaseKeepAliveResponse struct {
 	Header
 	ID LeaseID
-	// TTL after the renewal; 0 means that the lease does not exist.
+	// TTL is the time to live after the renewal, or 0 if the lease doesn't exist.
 	TTL TTL
 }
 
@@ -87,23 +87,23 @@ type LeaseKeepAliveResponse struct {
 type LeaseTimeToLiveResponse struct {
 	Header
 	ID LeaseID
-	// TTL is the remaining time, rounded towards zero, or -1 if the lease does not exist. As in
-	// etcd, it is also negative while an expired lease awaits its revocation, and can exceed Granted
-	// after an election, because a new leader extends all leases.
+	// TTL is the remaining time, rounded toward zero, or -1 if the lease doesn't exist. As in etcd, it is also negative
+	// while an expired lease is waiting to be revoked, and it can exceed Granted after an election because a new leader
+	// extends all leases.
 	TTL TTL
 	// Granted is the TTL with which the lease was granted, or 0 if the lease does not exist.
 	Granted TTL
-	// Keys attached to the lease, in ascending order, if they were requested.
+	// Keys lists the lease's keys in ascending order, if they were requested.
 	Keys []string
 }
 
-// Exists reports whether the lease was found. It may have expired without being revoked yet.
+// Exists reports whether the lease was found. This includes a lease that has expired but hasn't been revoked yet.
 func (r LeaseTimeToLiveResponse) Exists() bool { return r.TTL >= 0 || r.Granted > 0 }
 
 // LeaseListResponse is the response to a LeaseListRequest.
 type LeaseListResponse struct {
 	Header
-	// Leases in the order in which they expire.
+	// Leases lists the leases in the order they will expire.
 	Leases []LeaseID
 }
 

@@ -2,8 +2,8 @@ package kv
 
 import "slices"
 
-// Revision is the number of a state of the store. An empty store is at revision 1, and
-// every request that changes something raises the revision by one.
+// Revision numbers the successive states of the store. An empty store is at revision 1, and every request that changes
+// a key increments the revision.
 type Revision int64
 
 // KeyValue is a key and its value at a certain revision.
@@ -16,20 +16,19 @@ type KeyValue struct {
 	ModRevision Revision
 	// Version is the number of puts since the key was created. A new key has version 1.
 	Version int64
-	// Lease that the key is attached to, or 0 if there is none.
+	// Lease is the lease that the key is attached to, or 0 if there is none.
 	Lease LeaseID
 }
 
-// Request is a request to the state machine, as a value:
+// Request is a request to the state machine. It is a value of one of these types:
 //
-//   - on keys: RangeRequest, PutRequest, DeleteRangeRequest, and TxnRequest, which
-//     is made of these;
-//   - on the history of keys: CompactRequest;
-//   - on leases: LeaseGrantRequest, LeaseRevokeRequest, LeaseKeepAliveRequest,
-//     LeaseTimeToLiveRequest, LeaseListRequest, LeaseCheckpointRequest;
-//   - on alarms: AlarmRequest;
-//   - on users and roles: AuthRequest;
-//   - on a user-defined state machine: CommandRequest.
+//   - For keys: RangeRequest, PutRequest, DeleteRangeRequest, or TxnRequest, which combines them.
+//   - For history: CompactRequest.
+//   - For leases: LeaseGrantRequest, LeaseRevokeRequest, LeaseKeepAliveRequest, LeaseTimeToLiveRequest,
+//     LeaseListRequest, or LeaseCheckpointRequest.
+//   - For alarms: AlarmRequest.
+//   - For users and roles: AuthRequest.
+//   - For a user-defined state machine: CommandRequest.
 //
 // String formats the request as an etcdctl command.
 type Request interface {
@@ -44,11 +43,11 @@ type Span struct {
 	End string
 }
 
-// RangeRequest reads one key or a range of keys, like `etcdctl get`. [Get] builds the request for one key.
+// RangeRequest reads one key or a range of keys, like `etcdctl get`. Use [Get] to build a request for one key.
 //
-// The store first applies the revision filters, such as MinModRevision, then sorts the remaining keys, and then applies
-// Limit. There is one exception, as in etcd. If Target is not SortByKey, Order is SortNone and no revision filter is
-// set, the store sorts only the first Limit+1 keys of the range.
+// The store applies the revision filters (such as MinModRevision), sorts the remaining keys, and then applies Limit. As
+// in etcd, there is one exception: if Target is not SortByKey, Order is SortNone, and no revision filter is set, the
+// store only sorts the first Limit+1 keys of the range.
 type RangeRequest struct {
 	Span
 	// Revision is the store revision to read. Zero or less means the newest. As in etcd, a value below -1 fails with
@@ -64,7 +63,7 @@ type RangeRequest struct {
 	KeysOnly bool
 	// CountOnly requests the number of keys in the range, without the key-value pairs.
 	CountOnly bool
-	// Limits for the mod and create revisions of the keys to return, both inclusive. 0 means no limit.
+	// These fields filter the results by mod and create revision. The bounds are inclusive, and 0 means no bound.
 	MinModRevision, MaxModRevision       Revision
 	MinCreateRevision, MaxCreateRevision Revision
 	// Serializable lets a member serve the read from its local state, which may be stale, without contacting a
@@ -72,10 +71,10 @@ type RangeRequest struct {
 	Serializable bool
 }
 
-// Get returns the request that reads one key.
+// Get returns a request that reads one key.
 func Get(key string) RangeRequest { return RangeRequest{Span: Span{Key: key}} }
 
-// Delete returns the request that deletes one key.
+// Delete returns a request that deletes one key.
 func Delete(key string) DeleteRangeRequest { return DeleteRangeRequest{Span: Span{Key: key}} }
 
 // SortOrder is the direction of a sort.
@@ -100,11 +99,11 @@ const (
 	SortByValue
 )
 
-// PutRequest sets a key, which need not exist.
+// PutRequest creates a key or replaces its value.
 type PutRequest struct {
 	Key   string
 	Value string
-	// Lease to attach the key to. 0 detaches the key from its lease.
+	// Lease is the lease to attach the key to. 0 detaches the key from its current lease.
 	Lease LeaseID
 	// PrevKV requests the key-value pair that the put replaces.
 	PrevKV bool
@@ -114,22 +113,24 @@ type PutRequest struct {
 	IgnoreLease bool
 }
 
-// DeleteRangeRequest deletes the keys of its span, if there are any.
+// DeleteRangeRequest deletes any keys in its span.
 type DeleteRangeRequest struct {
 	Span
 	// PrevKV requests the deleted pairs.
 	PrevKV bool
 }
 
-// CompactRequest removes all states before a revision. Reads and watches at that revision
-// still work, but values that had been overwritten or deleted by then are freed.
+// CompactRequest discards the history before a revision, freeing values that had been overwritten or deleted by then.
+// Reads and watches at the revision itself still work.
 type CompactRequest struct {
 	Revision Revision
 }
 
-// TxnRequest is an atomic transaction. If all comparisons hold, it runs the operations in Success, and otherwise those
-// in Failure. All changes have the same revision. All comparisons, including those of nested transactions, use the
-// state before the transaction. Reads see its earlier changes, unless they name a revision.
+// TxnRequest is an atomic transaction. It runs the operations in Success if all comparisons hold, and those in Failure
+// otherwise. All of its changes share one revision.
+//
+// Comparisons, including those in nested transactions, always see the state from before the transaction. Reads see the
+// transaction's earlier changes unless they specify a revision.
 type TxnRequest struct {
 	Compare []Compare
 	Success []Request
@@ -152,7 +153,7 @@ func IsSerializable(r Request) bool {
 	return len(ops) > 0 && !slices.ContainsFunc(ops, func(op Request) bool { return !isSerializableRange(op) })
 }
 
-// ReadOnly reports whether r can't change anything. As in etcd, a nested transaction counts as a change.
+// ReadOnly reports whether r is guaranteed not to change anything. As in etcd, a nested transaction counts as a write.
 func ReadOnly(r Request) bool {
 	switch r := r.(type) {
 	case RangeRequest, LeaseTimeToLiveRequest, LeaseListRequest:
@@ -170,7 +171,7 @@ func ReadOnly(r Request) bool {
 	}
 }
 
-// Grows reports whether r could make the store larger. That is true for a put, a lease grant, and a transaction with a
+// Grows reports whether r could make the store larger, which is true of a put, a lease grant, and a transaction with a
 // put in either branch. These requests are refused when the quota is used up.
 func Grows(r Request) bool {
 	switch r := r.(type) {
@@ -222,21 +223,21 @@ const (
 	NotEqual
 )
 
-// Compare is a condition of a transaction, such as "the value of x equals 3". It is tested on the state before the
-// transaction, and must hold for every key of its span.
+// Compare is a condition in a transaction, such as "the value of x equals 3". It is evaluated against the state before
+// the transaction and must hold for every key in its span.
 //
-// If the span contains no key, the version, the revisions and the lease count as 0. So to test that a key does not
-// exist, compare its create revision with 0. A comparison of a missing key's value is always false, even with NotEqual.
+// If the span contains no keys, the version, revisions, and lease all count as 0, so you can test that a key doesn't
+// exist by comparing its create revision with 0. Comparing a missing key's value is always false, even with NotEqual.
 //
-// As in etcd, an unknown target compares as equal, and an unknown operator always holds. The operand that the
-// target does not use is ignored. server.Node.Do refuses all three.
+// As in etcd, an unknown target compares as equal, an unknown operator always holds, and the operand that the target
+// doesn't use is ignored. Since these are usually mistakes, server.Node.Do rejects all three.
 type Compare struct {
 	Key string
 	// End makes the comparison apply to all keys in [Key, End). "\x00" means no upper bound, and "" means only Key.
 	End      string
 	Target   Target
 	Operator Operator
-	// Number is the operand if Target is the version, create revision, mod revision or lease.
+	// Number is the operand if Target is the version, create revision, mod revision, or lease.
 	Number int64
 	// Value is the operand if Target is TargetValue.
 	Value string

@@ -7,14 +7,14 @@ import "slices"
 type Response interface {
 	isResponse()
 	String() string
-	// At is the revision in the response's header: the store's revision after the request.
+	// At returns the revision in the response's header, which is the store's revision after the request.
 	At() Revision
 }
 
 // Header holds the store revision that every response carries, like etcd's ResponseHeader.
 type Header struct {
-	// Revision of the store after the request. It is the newest revision even if the
-	// request read an older one. In a nested transaction it is 0.
+	// Revision is the store's revision after the request, even if the request read an older one. It is 0 in the
+	// response to a nested transaction.
 	Revision Revision
 }
 
@@ -57,14 +57,14 @@ type CompactResponse struct {
 // TxnResponse is the response to a TxnRequest.
 type TxnResponse struct {
 	Header
-	// Succeeded reports whether all comparisons held, so that the branch Success ran.
+	// Succeeded reports whether all comparisons held, meaning that the Success branch ran.
 	Succeeded bool
 	// Responses holds one response for each operation that ran. Responses that precede the first write carry the
 	// revision from before the transaction.
 	Responses []Response
 }
 
-// Wrote reports whether a response shows that its request changed a key, and so created the revision in its header.
+// Wrote reports whether resp shows that its request changed a key, thereby creating the revision in its header.
 func Wrote(resp Response) bool {
 	switch resp := resp.(type) {
 	case PutResponse:
@@ -77,7 +77,7 @@ func Wrote(resp Response) bool {
 	return false
 }
 
-// Event is one change of one key, as watchers receive it.
+// Event is a change to a single key, as delivered to watchers.
 type Event struct {
 	Kind EventKind
 	// KV is the key after the change; after a deletion only its Key and ModRevision are set.
@@ -87,7 +87,7 @@ type Event struct {
 	Prev *KeyValue
 }
 
-// EventKind says whether a watch event is a put or a deletion.
+// EventKind distinguishes puts from deletions in watch events.
 type EventKind uint8
 
 // The kinds of events.

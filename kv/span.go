@@ -15,8 +15,8 @@ func (s Span) Contains(key string) bool {
 	}
 }
 
-// Prefix returns the span of all keys that begin with prefix, like WithPrefix of etcd's
-// client. An empty prefix selects all keys.
+// Prefix returns the span of all keys that begin with prefix, like WithPrefix in etcd's client. An empty prefix selects
+// all keys.
 func Prefix(prefix string) Span {
 	if prefix == "" {
 		// A key can't be empty, so "\x00" is the lowest one.

@@ -7,11 +7,13 @@ import (
 	"strings"
 )
 
-// Validate returns an error if the state machine does not accept r. It follows etcd's rules and the order of etcd's
-// checks: first ErrTooManyOps, ErrEmptyKey, ErrInvalidSort, ErrValueProvided, ErrLeaseProvided and ErrKeyNotFound in
-// the order of the operations, then ErrDuplicateKey, then ErrTooLarge. ErrNotAnOperation and ErrUnknownAlarm are for
-// requests that etcd's protocol can't express. Errors that depend on the state, such as a future revision or an unknown
-// lease, are found when the request is applied.
+// Validate returns an error if r is invalid regardless of the store's state. Errors that depend on the state, such as a
+// future revision or an unknown lease, are only detected when the request is applied.
+//
+// Validate follows etcd's rules and checks them in the same order. It first goes through the operations looking for
+// ErrTooManyOps, ErrEmptyKey, ErrInvalidSort, ErrValueProvided, ErrLeaseProvided, and ErrKeyNotFound. It then checks
+// for ErrDuplicateKey and finally for ErrTooLarge. Requests that etcd's protocol can't express fail with
+// ErrNotAnOperation or ErrUnknownAlarm.
 func Validate(r Request) error { return Limits{}.Validate(r) }
 
 // checkRequest validates r, except for duplicate keys and its size. maxOps limits the operations of a transaction.
@@ -251,8 +253,8 @@ func mergeSpans(spans []Span) []Span {
 	return joined
 }
 
-// MaxEncodedSize returns an upper bound of r's encoded size in bytes that is quick to compute: the length
-// of its strings, and a generous allowance for the rest.
+// MaxEncodedSize quickly computes an upper bound on r's encoded size in bytes by adding a generous allowance to the
+// length of its strings.
 func MaxEncodedSize(r Request) int {
 	const rest = 128
 	switch r := r.(type) {
@@ -282,12 +284,12 @@ func MaxEncodedSize(r Request) int {
 	}
 }
 
-// Limits caps the size of a request and the number of operations in a transaction. Zero fields mean etcd's defaults,
-// MaxRequestBytes and MaxTxnOps.
+// Limits caps the size of a request and the number of operations in a transaction. Fields that are zero use etcd's
+// defaults, MaxRequestBytes and MaxTxnOps.
 type Limits struct {
-	// TxnOps bounds the comparisons and the operations of each branch of a transaction; see MaxTxnOps.
+	// TxnOps limits the number of comparisons in a transaction and of operations in each branch; see MaxTxnOps.
 	TxnOps int
-	// RequestBytes bounds an encoded request. Reads are exempt.
+	// RequestBytes limits the size of an encoded request. Reads are exempt.
 	RequestBytes int
 }
 

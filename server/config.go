@@ -10,66 +10,106 @@ import (
 
 // Config configures a Node, including its data directory and its limits on client requests.
 type Config struct {
-	// Dir is the data directory. Empty means that nothing is kept when the node stops.
+	// Dir is the data directory. If it is empty, the data stays in memory and is lost when the node stops.
 	Dir string
-	// NoSync responds before a write is synced: after a power failure, acknowledged writes may be missing.
+	// NoSync acknowledges writes before they are synced, so a power failure can lose acknowledged writes.
 	NoSync bool
-	// AllowUnlocked opens Dir even if the host has no file locks, as under WASI. The caller must then make sure that
-	// nobody else opens it, because two nodes on one directory destroy its data. Where there are locks, they are used.
+	// AllowUnlocked opens Dir even if the host doesn't support file locks, as under WASI. The caller must then ensure
+	// that nothing else opens it, because two nodes sharing a directory will destroy its data. Locks are still used
+	// where they are available.
 	AllowUnlocked bool
-	// Ballast reserves 8 MiB in Dir, on Linux, so that the node can start and delete keys even if the disk has filled
-	// up. That takes some milliseconds, which tests with many short-lived nodes would notice.
+	// Ballast reserves 8 MiB in Dir on Linux, so that the node can start and delete keys even after the disk fills up.
+	// Reserving the space takes a few milliseconds, which adds up in tests with many short-lived nodes.
 	Ballast bool
-	// ElectionTimeout only determines the minimum lease TTL, which is 1.5 times as long, rounded up to whole seconds.
-	// 0 means 1 s, as in etcd.
+	// ElectionTimeout is only used to derive the minimum lease TTL, which is 1.5 times as long, rounded up to whole
+	// seconds. The default is 1 s, as in etcd.
 	ElectionTimeout time.Duration
-	// KeepDeadlines ends a lease at its deadline on the wall clock, even if the node was closed or suspended meanwhile.
-	// That costs a sync for each renewal. Otherwise, as in etcd, a restart gives every lease its full TTL.
+	// KeepDeadlines makes a lease expire at its wall-clock deadline even if the node was closed or suspended in the
+	// meantime, at the cost of one sync per renewal. Without it, a restart resets every lease to its full TTL, as in
+	// etcd, so a lease will never expire if your program always exits sooner than that.
 	KeepDeadlines bool
-	// RequestTimeout is how long a request waits for the disk before it fails with kv.ErrTimeout. 0 means 7 s, as in
-	// etcd.
+	// RequestTimeout is how long a request waits for the disk before failing with kv.ErrTimeout. The default is 7 s, as
+	// in etcd.
 	RequestTimeout time.Duration
-	// Limits bounds request sizes and the store's size. They are not checked when the log is replayed, so lowering
-	// them across a restart loses no data.
+	// Limits restricts the size of requests and of the store. Because the limits aren't checked when replaying the log,
+	// you can lower them across a restart without losing data.
 	Limits Limits
-	// Compaction says how much history the node keeps. The zero value selects the setting that Dir remembers, or else
-	// only recent history.
+	// Compaction controls how much history the node keeps. By default, the node uses the setting saved in Dir or, if
+	// there is none, keeps only recent history.
 	Compaction Compaction
 
-	// Log, if not nil, receives warnings about a slow or full disk, and the changes of alarms, users and roles.
+	// Log, if not nil, receives warnings about a slow or full disk, as well as changes to alarms, users, and roles.
 	Log *slog.Logger
 	// OnSync, if not nil, is called with the duration of each log sync.
 	OnSync func(seconds float64)
 }
 
-// Limits restricts client requests. Zero fields mean etcd's defaults.
+// Limits restricts the size of requests and of the store. Fields that are zero use etcd's defaults:
+//
+//   - RequestBytes: a write, including all of its keys and values, can be up to 1.5 MiB (kv.ErrTooLarge).
+//   - TxnOps: a transaction can contain 128 comparisons and 128 operations per branch (kv.ErrTooManyOps).
+//   - Quota: the store can grow to 2 GiB (kv.ErrNoSpace).
+//
+// In addition, a transaction can change each key only once, and a lease lasts at least 2 seconds by default. Only
+// unusual requests reach the [remaining limits].
+//
+// [remaining limits]: https://github.com/castaway-kv/castaway/blob/main/docs/reference/server.md#limits-on-clients
 type Limits struct {
 	kv.Limits
-	// Quota bounds the size of the store in bytes. Less than 0 means no bound.
+	// Quota is the maximum size of the store in bytes, including its history and 128 bytes per version. A negative
+	// value means no limit.
+	//
+	// When you overwrite a key, the quota must have room for both the old and the new value. Deleted keys count as
+	// history, so if your Compaction setting keeps them, send a kv.CompactRequest at the current revision to free their
+	// space.
 	Quota int64
 }
 
-// Compaction says how much history a node keeps. Current values always stay, however old they are. Set one field at
-// most. The data directory remembers the setting, and the zero value selects whatever it remembers, or else Recent.
-// Unless it's a server that was given a retention, a node discards nothing until it has been written to.
+// Compaction controls how much history a node keeps. Current values are never discarded, however old they are. Set at
+// most one field.
 //
-// History that no field guarantees is optional, and is limited by its size: when it exceeds both 8 MiB and twice the
-// size of the current values, it is cut to half of that.
+// The data directory remembers the last setting it was opened with, so a script that omits the setting won't cost you
+// any history. The zero value selects the remembered setting, or Recent if there is none. Writing through castaway
+// serve or embed.Start without a retention setting counts as choosing KeepAll.
 //
-// Two kinds of readers can hold back 128 MiB more: a watch that lags, and a loop that reads a range in pages, with a
-// Limit and a fixed Revision. Such a loop may rewrite or delete the keys as it goes, and take five minutes per page.
-// It has only five seconds for the last page, and for a first page without a Revision.
+// A node discards nothing before its first write (unless it's a server with a retention setting), which makes it safe
+// to open any directory just to read it. After that, it compacts during writes and one second after the last write, so
+// short-lived programs don't need any special setting.
 //
-// The node compacts as it is written to, and a second after the last write, so short-lived programs need no other
-// setting. Optional history gives way when the quota or the disk runs short, and the node then disarms the alarm
-// NOSPACE.
+// # Optional history
+//
+// Any history that your setting doesn't guarantee is optional. Its budget is 8 MiB or twice the size of the current
+// values, whichever is larger. When it exceeds the budget, the node trims it to half the budget within about a second.
+//
+// The node also discards optional history when the quota or the disk runs short. To free disk space, however, it must
+// first write a snapshot, so follow the [rule for disk space]. On a smaller disk, even overwriting keys can fail with
+// kv.ErrNoSpace until you enlarge it. Once there is space again, the node disarms the NOSPACE alarm and writes resume.
+//
+// # Slow readers
+//
+// As long as the quota has room, the node keeps up to 128 MiB of history beyond the budget for two kinds of readers:
+//
+//   - A watch that has fallen behind. If it needs even more history, it ends with kv.ErrCompacted. With Recent, writes
+//     first wait up to a second for it to catch up.
+//   - A loop that reads a range in pages, passing a Limit and the same Revision in each request. The loop can rewrite
+//     or delete keys as it goes, and its budget never drops below what it started with. It can spend five minutes on
+//     each page, but only five seconds on the last page or on one requested without a Revision, so start with Revision:
+//     node.Status().Revision. Loops over the same range at the same revision count as one, and an abandoned loop holds
+//     on to its history for those five minutes.
+//
+// Any other read at a Revision protects that revision for five seconds, but only within the budget at the time of the
+// read. The node tracks up to 256 such revisions and 1,024 loops.
+//
+// [rule for disk space]: https://github.com/castaway-kv/castaway/blob/main/docs/reference/server.md#disk-space
 type Compaction struct {
-	// Age keeps at least the history of that time, as etcd's --auto-compaction-mode=periodic does. The node notes the
-	// time ten times per Age, or per hour, so it may have to keep that much more.
+	// Age keeps all history newer than this, like etcd's --auto-compaction-mode=periodic. Time is counted across
+	// restarts. Because the node only records the time every tenth of Age, or every six minutes if that is shorter, it
+	// might keep that much more.
 	Age time.Duration
-	// Revisions keeps at least that many revisions, as etcd's --auto-compaction-mode=revision does.
+	// Revisions keeps at least this many recent revisions, like etcd's --auto-compaction-mode=revision.
 	Revisions int64
-	// KeepAll leaves compactions and the alarm NOSPACE to the program, as etcd does by default.
+	// KeepAll keeps everything, as etcd does by default. It's then up to your program to compact with a
+	// kv.CompactRequest and to disarm the NOSPACE alarm with a kv.AlarmRequest.
 	KeepAll bool
 	// Recent keeps only optional history. Use it to return a directory to the default.
 	Recent bool

@@ -1,28 +1,30 @@
 // Package server runs a durable key-value store with etcd's semantics inside a Go program, without gRPC. [Open] starts
-// a [Node], and [Node.Do] executes the requests of package [kv]. For etcd's client and its network API, use
-// [github.com/castaway-kv/castaway/server/embed]. The [guide] covers both.
+// a [Node], and [Node.Do] executes the requests defined in package [kv]. If you need etcd's client or network API, use
+// [github.com/castaway-kv/castaway/server/embed] instead. The [guide] covers both.
 //
-// A compare-and-swap is a transaction. [Node.Update] repeats one until it succeeds.
+// To compare and swap, send a transaction, or call [Node.Update] to have it retried until it succeeds:
 //
 //	node.Do(ctx, kv.TxnRequest{
 //		Compare: []kv.Compare{{Key: "job/1", Target: kv.TargetValue, Value: "new"}},
 //		Success: []kv.Request{kv.PutRequest{Key: "job/1", Value: "running"}},
 //	})
 //
-// [Node.Watch] yields changes, until it ends with an error:
+// To follow changes, range over [Node.Watch], which yields events until it ends with an error:
 //
 //	for event, err := range node.Watch(ctx, watch.CreateRequest{Span: kv.Prefix("job/")}) { … }
 //
-// A key with a lease is deleted unless a [kv.LeaseKeepAliveRequest] renews that in time:
+// To make a key expire, attach it to a lease. The key is deleted unless a [kv.LeaseKeepAliveRequest] renews the lease
+// in time:
 //
 //	granted, err := node.Do(ctx, kv.LeaseGrantRequest{TTL: 10})
 //	node.Do(ctx, kv.PutRequest{Key: "worker/ann", Lease: granted.(kv.LeaseGrantResponse).ID})
 //
-// The examples have the complete programs. By default, writes make a node discard old revisions; see [Compaction].
+// See the examples for complete programs. By default, a node discards old revisions as you write to it, which you can
+// change with [Compaction].
 //
 // # Design
 //
-// A Node is a cluster of one: the replica that the simulator drives, on real files and a real clock.
+// A Node is a one-member cluster. It runs the same replica as the simulator, but with real files and a real clock.
 //
 //	clients, timer ─► mutex ─► one step of the replica ─► responses, watch responses
 //	                             │  ▲
@@ -30,44 +32,45 @@
 //	                             ▼  │
 //	                   one goroutine appends and syncs
 //
-// Callers step the replica themselves, one at a time. A step does bounded work and no I/O: long reads finish on the
-// caller's goroutine after it has released the mutex, and other goroutines write snapshots and delete files. Requests
-// wait outside the replica while too many are in it.
+// Callers take turns stepping the replica under a mutex. To keep the turns short, a step does a bounded amount of work
+// and no I/O. Long reads finish on the caller's goroutine after it has released the mutex, while background goroutines
+// write snapshots and delete files. When the replica has too many requests in progress, new ones wait outside it.
 //
-// Everything that arrives during a sync shares the next one (group commit). The node stops at the first error of the
-// log, because the state of the disk is then unknown. A restart recovers from the data on disk.
+// All writes that arrive during a sync share the next one (group commit). The node stops as soon as the log reports an
+// error, since the state of the disk is then unknown. On restart, it recovers from the data on disk.
 //
 // # Leases
 //
-// With [Config.KeepDeadlines], a grant or a renewal is acknowledged only after a [kv.LeaseCheckpointRequest] with the
-// time of the wall clock is in the log. Snapshots and exports keep these times. A start without that option erases
-// them, because it does not log renewals. A lease without a time gets its full TTL. Every forward jump of the wall
-// clock counts as time that has passed, even one that corrects an error.
+// With [Config.KeepDeadlines], the node logs the wall-clock time in a [kv.LeaseCheckpointRequest] before acknowledging
+// a grant or renewal. Snapshots and exports preserve these times. Starting without the option erases them, because
+// renewals will no longer be logged, and a lease with no recorded time gets its full TTL. Whenever the wall clock jumps
+// forward, the jump counts as elapsed time, even if it only corrects an error.
 //
 // # Damage
 //
-// [Open] returns a [DamagedError] if acknowledged data is missing. Every log record has a checksum and says how far the
-// log was synced, and the file synced.json says that for the end of the log, at most a second late. A torn last write,
-// which ends within a record or has sectors of zeros, is not damage, and is removed.
+// [Open] returns a [DamagedError] if acknowledged data is missing. To detect this, every log record carries a checksum
+// and notes how much of the log had been synced. The file synced.json does the same for the end of the log, lagging by
+// at most a second. A torn final write (one that ends partway through a record or contains zeroed sectors) isn't
+// considered damage and is removed.
 //
 // Open also checks the files against each other. It fails if synced.json or identity.json is missing, if synced.json is
-// older than the newest volume of the log, or if a snapshot is ahead of the log. synced.json also has the cluster ID
-// and the checksum of the last synced record, which depends on all records since the log was created or repaired. A new
-// log's checksums also depend on the identity. So files from another directory are refused too.
+// older than the log's newest volume, or if a snapshot is ahead of the log. It can tell when a file comes from another
+// directory because synced.json also contains the cluster ID and the checksum of the last synced record. That checksum
+// depends on every record since the log was created or repaired and, in a new log, on the node's identity.
 //
-// A loss goes unnoticed only if the directory is empty, or looks as it did at an earlier moment. So if the log is
-// truncated or zeroed after a crash, the writes of the last second can be lost silently. Conversely, a file system that
-// exposes old data in place of an unfinished write, such as ext4 with data=writeback, makes a torn write look like
-// damage.
+// Data loss only goes unnoticed if the directory is empty or looks the way it did at an earlier moment. For example, if
+// the log is truncated or zeroed after a crash, the last second of writes can be lost silently. Conversely, a torn
+// write can look like damage on a file system that exposes old data in place of an unfinished write, such as ext4 with
+// data=writeback.
 //
-// The free space is known only on Linux, macOS and FreeBSD, and under Node. Elsewhere, a full disk stops the node, so
-// set [Limits.Quota] well below the size of the disk.
+// The node can only measure free disk space on Linux, macOS, and FreeBSD, and under Node.js. Elsewhere, a full disk
+// stops the node, so you should set [Limits.Quota] well below the size of the disk.
 //
 // # WebAssembly
 //
-// The package compiles with GOOS=js and GOOS=wasip1. WASI has no file locks, so Open returns [ErrNoLock] unless
-// [Config.AllowUnlocked] is set. The host can keep other openers out by holding flock(2) on the file "lock" in the
-// directory. It must also provide real randomness for lease IDs, which wazero only does with WithRandSource.
+// The package compiles with GOOS=js and GOOS=wasip1. Because WASI has no file locks, Open returns [ErrNoLock] there
+// unless [Config.AllowUnlocked] is set. The host can keep other processes out by holding flock(2) on the file "lock" in
+// the directory. It must also provide real randomness for lease IDs, which wazero only does with WithRandSource.
 //
 // [guide]: https://github.com/castaway-kv/castaway/blob/main/docs/serve/embed.md
 package server

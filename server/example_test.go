@@ -13,11 +13,11 @@ import (
 	"github.com/castaway-kv/castaway/server"
 )
 
-// A counter that several goroutines could share.
+// This example increments a counter that several goroutines could safely share.
 func Example() {
 	ctx := context.Background()
 
-	node, err := server.Open(server.Config{}) // with a Dir, it keeps its data
+	node, err := server.Open(server.Config{}) // set Dir to keep the data on disk
 	if err != nil {
 		panic(err)
 	}
@@ -45,7 +45,11 @@ func Example() {
 	// Output: 42 at revision 3
 }
 
-// Only one of several workers can take a job.
+// This example claims a job with a transaction, which only writes if its comparisons hold. If several workers try to
+// claim the same job, only one will succeed.
+//
+// Target selects the field to compare. kv.TargetValue takes its operand from Value, while all other targets take it
+// from Number. To test that a key doesn't exist, compare kv.TargetCreate with 0.
 func Example_compareAndSwap() {
 	ctx := context.Background()
 	node, err := server.Open(server.Config{})
@@ -69,6 +73,8 @@ func Example_compareAndSwap() {
 	// Output: true
 }
 
+// This example prints every change from revision Start on. If you omit Start, the watch begins with the next change. To
+// keep a copy of some keys, read them first and start the watch at the response's Revision plus one.
 func ExampleNode_Watch() {
 	ctx := context.Background()
 	node, err := server.Open(server.Config{})
@@ -97,7 +103,14 @@ func ExampleNode_Watch() {
 	// Output: job/1 new
 }
 
-// A watch that is resumed after it was stopped within a transaction, and after its history was compacted.
+// This example keeps a copy of some keys up to date across several watches.
+//
+// Because a transaction can change several keys in one revision, the copy is only consistent after an event with
+// EndsRevision, which is also the place to resume from. An error, including the context's, never interrupts a revision.
+// If you break out of the loop partway through one, the next watch will deliver that revision again.
+//
+// While you aren't watching, writes to other keys can cause the history to be compacted even if your own keys haven't
+// changed. A resumed watch should therefore handle kv.ErrCompacted by listing the keys again.
 func ExampleNode_Watch_resume() {
 	node, err := server.Open(server.Config{})
 	if err != nil {
@@ -169,7 +182,10 @@ func ExampleNode_Watch_resume() {
 	// 3 keys, context canceled
 }
 
-// A key that disappears when its owner stops renewing it.
+// This example attaches a key to a lease, so the key disappears when its owner stops renewing the lease.
+//
+// As in etcd, a restart resets every lease to its full TTL. If your program runs for less time than that, set
+// Config.KeepDeadlines.
 func Example_lease() {
 	ctx := context.Background()
 	node, err := server.Open(server.Config{})
@@ -194,7 +210,8 @@ func Example_lease() {
 	// Output: true
 }
 
-// A counter that starts again a minute after its first request.
+// This example counts requests, resetting the counter a minute after the first one. Update only uses the lease when it
+// creates the key. An existing key keeps its own lease, and the unused one expires harmlessly.
 func ExampleWithLease() {
 	ctx := context.Background()
 	node, err := server.Open(server.Config{})

@@ -10,51 +10,54 @@ import (
 	"github.com/castaway-kv/castaway/server/standalone"
 )
 
-// Node is a cluster of one member. Its methods can be called from several goroutines.
+// Node is a single-member store. It is safe for concurrent use by multiple goroutines.
 type Node standalone.Node
 
 func (n *Node) inner() *standalone.Node { return (*standalone.Node)(n) }
 
-// Open starts a node and returns when it can serve. Close it to release its directory. It returns ErrLocked,
-// ErrNoLock, ErrUnknownVersion, a *DamagedError, or an error of the file system. It also refuses a directory in which
-// Restore has failed.
+// Open starts a node and returns once it is ready for requests. Close the node to release its directory.
 //
-// Once it is written to, the node discards old history unless its directory is set to keep it; see [Compaction].
+// Open can fail with ErrLocked, ErrNoLock, ErrUnknownVersion, a *DamagedError, or a file system error. It also refuses
+// to open a directory left behind by a failed Restore.
+//
+// Once you write to the node, it discards old history unless its directory is set to keep it; see [Compaction].
 func Open(config Config) (*Node, error) {
 	n, err := standalone.Open(config.convert())
 	return (*Node)(n), err
 }
 
-// Do executes a request and waits for its response. It returns the errors of package kv, [ErrStopped], or the context's
-// error. Test for them with errors.Is, because Do adds the limit to an error that reports one.
+// Do executes a request and waits for the response. It can return an error from package kv, [ErrStopped], or the
+// context's error. Test for these with errors.Is, since Do wraps errors about limits to include the limit's value.
 //
-// After ErrStopped, the context's error, kv.ErrTimeout or kv.ErrResponseLost, the request may have taken effect or may
-// still do so. [MayHaveApplied] tests for these errors.
+// After ErrStopped, the context's error, kv.ErrTimeout, or kv.ErrResponseLost, the request might have taken effect or
+// might still do so. Use [MayHaveApplied] to check for these cases.
 //
-// Unlike etcd, Do refuses a comparison whose operand would be ignored, with [ErrInvalidCompare].
+// If a comparison sets an operand that its target doesn't use, etcd ignores the operand, but Do returns
+// [ErrInvalidCompare].
 //
-// Long reads run on the caller's goroutine, and don't delay other requests.
+// Long reads run on the caller's goroutine, so they don't delay other requests.
 func (n *Node) Do(ctx context.Context, request kv.Request) (kv.Response, error) {
 	return n.inner().Do(ctx, request)
 }
 
-// WithFullAccess returns a context for the process's own requests, which may do everything even if authentication is
-// enabled.
+// WithFullAccess returns a context that bypasses permission checks, so your program can make any request even when
+// authentication is enabled.
 func WithFullAccess(ctx context.Context) context.Context { return standalone.WithFullAccess(ctx) }
 
-// Update atomically replaces the value of a key with the result of change, and returns the revision of the write.
-// change receives the current value, and whether the key exists. The key keeps its lease, and a key that Update
-// creates has none unless you pass [WithLease].
+// Update atomically replaces a key's value with the result of change and returns the revision of the write. change
+// receives the current value and whether the key exists. An existing key keeps its lease, while a new key has none
+// unless you pass [WithLease].
 //
-// Update writes with a compare-and-swap on the key's mod revision. If another writer came first, it calls change again
-// with the new value, so change must have no side effects. An error from change ends Update without a write.
+// Update writes with a compare-and-swap on the key's mod revision. If another writer gets there first, Update calls
+// change again with the new value, so change must not have side effects. If change returns an error, Update stops
+// without writing anything.
 //
-// Updates of one key take turns, so that they don't conflict with each other. A call of change that takes more than a
-// second, or up to 16 in a retry, lets the next one begin. If change itself writes the key on every call, Update
-// repeats it until ctx ends.
+// To avoid conflicts, updates to the same key run one at a time. However, the next one starts anyway if change takes
+// more than a second (or up to 16 seconds on a retry). If change itself writes the key every time it's called, Update
+// keeps retrying until ctx is done.
 //
-// Update never retries after an error. If [MayHaveApplied] holds for it, the outcome is unknown, and a retry could
-// apply the change twice.
+// Update never retries after an error. If [MayHaveApplied] reports true for the error, the outcome is unknown, and
+// retrying could apply the change twice.
 func (n *Node) Update(
 	ctx context.Context, key string, change func(value string, exists bool) (string, error), options ...UpdateOption,
 ) (revision kv.Revision, err error) {
@@ -65,35 +68,38 @@ func (n *Node) Update(
 	return n.inner().Update(ctx, key, lease, change)
 }
 
-// UpdateOption is an option of [Node.Update].
+// UpdateOption is an option for [Node.Update].
 type UpdateOption struct{ lease kv.LeaseID }
 
-// WithLease attaches the key to a lease if [Node.Update] creates it. If that lease does not exist then, Update returns
-// kv.ErrLeaseNotFound. A key that exists keeps its own lease, or stays without one.
+// WithLease attaches the key to a lease if [Node.Update] creates the key, in which case Update returns
+// kv.ErrLeaseNotFound if the lease doesn't exist. The option has no effect on an existing key.
 func WithLease(id kv.LeaseID) UpdateOption { return UpdateOption{id} }
 
-// Event is a change that [Node.Watch] yields.
+// Event is a change to a key, as reported by [Node.Watch].
 type Event struct {
 	kv.Event
-	// EndsRevision is set in the last event that the watch yields for its revision. A transaction, the deletion of a
-	// range and the end of a lease each change several keys in one revision. So only after such an event is a copy of
-	// the keys consistent, and only then can a new watch resume at KV.ModRevision + 1.
+	// EndsRevision marks the watch's last event for a revision. A transaction, range deletion, or lease expiry can
+	// change several keys in one revision, so a copy of the keys is only consistent after such an event. That's also
+	// the only point at which a new watch can safely resume from KV.ModRevision + 1.
 	EndsRevision bool
 }
 
-// Watch returns the changes of the keys in r.Span, in the order of their revisions. They begin at r.Start, or else
-// after this call, even if the loop starts later. The loop may be slow, and may use the node. While it runs, the node
-// holds back history for it; see [Compaction]. If it falls too far behind, writes wait up to a second for it.
+// Watch returns an iterator over changes to the keys in r.Span, in revision order. It starts at r.Start or, by default,
+// with the first change after this call, even if you begin iterating later. r.ID, r.Fragment, and r.ProgressNotify are
+// ignored.
 //
-// Unless the loop stops first, it ends with one error: that of ctx, [ErrStopped], the reason why the watch was refused,
-// or kv.ErrCompacted if its next revision has been discarded. After kv.ErrCompacted, read the keys again, and watch
-// from the revision after that read. r.ID, r.Fragment and r.ProgressNotify have no effect.
+// The loop body can take its time and can use the node. While the loop is running, the node retains history for it, and
+// if it falls too far behind, writes wait up to a second for it to catch up; see [Compaction].
+//
+// Unless you break out of the loop, it ends by yielding one error: the context's error, [ErrStopped], the reason the
+// watch was refused, or kv.ErrCompacted if the next revision has been discarded. After kv.ErrCompacted, read the keys
+// again and watch from the revision after that read.
 //
 // If authentication is enabled and ctx isn't from [WithFullAccess], the error wraps auth.ErrUserEmpty. This also
 // applies to a watch that started before authentication was enabled.
 //
-// The error always comes between two revisions: if ctx ends or the node stops within one, the loop first gets the rest
-// of its events.
+// The error never interrupts a revision. If ctx is done or the node stops partway through one, the loop first receives
+// that revision's remaining events.
 func (n *Node) Watch(ctx context.Context, r watch.CreateRequest) iter.Seq2[Event, error] {
 	events := n.inner().Watch(ctx, r) // this fixes the first revision, so it can't wait for the loop
 	return func(yield func(Event, error) bool) {
@@ -101,26 +107,29 @@ func (n *Node) Watch(ctx context.Context, r watch.CreateRequest) iter.Seq2[Event
 	}
 }
 
-// Export writes the keys, their history, the leases and the users at one revision, for Import and castaway restore.
-// Unlike a snapshot in etcd's format, this also works in WebAssembly. With authentication, the caller must be root.
+// Export writes the keys, their history, the leases, and the users as of a single revision, in a format that Import and
+// castaway restore can read. Unlike saving a snapshot in etcd's format, it also works in WebAssembly. If authentication
+// is enabled, the caller must be root.
 func (n *Node) Export(ctx context.Context, w io.Writer) error { return n.inner().Export(ctx, w) }
 
-// Import fills a new store from the output of [Node.Export]. The import is atomic, and other writes wait for it. Leases
-// continue as they would after a restart. If authentication is enabled in the export, the caller must be root there, or
-// use [WithFullAccess].
+// Import fills a new store from the output of [Node.Export]. The import is atomic, and other writes wait for it to
+// finish. Leases continue as they would after a restart. If the export has authentication enabled, the caller must
+// either be root in the exported data or use [WithFullAccess].
 //
 // Import fails if the data exceeds the quota. It can also return ErrNotNew, ErrRevisionTooHigh, kv.ErrNoSpace,
-// ErrUnknownVersion, mvcc.ErrDamaged, or an error from reading r. If the disk fails or times out, the node stops. After
-// a restart, the store then has either all of the imported data or none of it.
+// ErrUnknownVersion, mvcc.ErrDamaged, or an error from reading r. If the disk fails or times out, the node stops, and
+// after a restart the store will contain either all of the imported data or none of it.
 func (n *Node) Import(ctx context.Context, r io.Reader) error { return n.inner().Import(ctx, r) }
 
-// Defragment frees the disk space of deleted and compacted data: it writes a snapshot, and deletes the older one and
-// the log. It returns kv.ErrNoSpace if the snapshot does not fit on the disk, and otherwise the errors of Do.
+// Defragment frees the disk space used by deleted and compacted data. It does so by writing a new snapshot and deleting
+// the old one along with the log. It returns kv.ErrNoSpace if the snapshot doesn't fit on the disk, and it can also
+// return the same errors as Do.
 func (n *Node) Defragment(ctx context.Context) error { return n.inner().Defragment(ctx) }
 
 // Stopped returns a channel that is closed when the node stops, after Close or a disk error.
 func (n *Node) Stopped() <-chan struct{} { return n.inner().Stopped() }
 
-// Close stops the node and releases its directory. Acknowledged writes are already on disk, but it waits until old
-// files are deleted. It returns the first error since Open. As with a file, a second call may return an error too.
+// Close stops the node and releases its directory. Although acknowledged writes are already on disk, Close waits for
+// old files to be deleted. It returns the first error that the node has encountered since Open. As with a file, calling
+// Close again might also return an error.
 func (n *Node) Close() error { return n.inner().Close() }

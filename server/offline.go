@@ -9,7 +9,7 @@ import (
 
 // Report summarizes the contents of a data directory.
 type Report struct {
-	// Entries counts the Raft log entries after the newest snapshot.
+	// Entries is the number of Raft log entries after the newest snapshot.
 	Entries int
 	// Bytes is the total size of the WAL files.
 	Bytes int64
@@ -17,28 +17,28 @@ type Report struct {
 	Last     raft.Position
 	Revision kv.Revision
 	Keys     int64
-	// AuthEnabled says whether clients need to authenticate.
+	// AuthEnabled reports whether clients need to authenticate.
 	AuthEnabled bool
-	// Torn is the size in bytes of the torn tail that a crash left. It contains no acknowledged data, and the next
-	// start removes it.
+	// Torn is the size in bytes of an incomplete write that a crash left at the end of the log. It contains no
+	// acknowledged data and will be removed on the next start.
 	Torn int64
 }
 
 // Verify checks the integrity of a data directory without modifying it. If data is corrupt or missing, it returns a
-// *DamagedError. It can also return ErrUnknownVersion or an error of the file system.
+// *DamagedError. It can also return ErrUnknownVersion or a file system error.
 func Verify(path string) (Report, error) {
 	report, err := standalone.Verify(path)
 	return Report(report), err
 }
 
-// Restore creates a data directory at path that contains state, with new cluster and member IDs. If bump is not 0,
-// Restore adds it to the revision, and compacts the store at the new revision.
+// Restore creates a data directory at path containing state, with new cluster and member IDs. If bump is nonzero,
+// Restore adds it to the revision and compacts the store at the new revision.
 //
-// Restore is atomic, and can be repeated after any failure. If it is interrupted while writing, [Open] either finds all
-// of state or refuses to start.
+// Restore is atomic, so you can call it again after any failure. If it is interrupted while writing, [Open] will either
+// find all of state or refuse to start.
 //
-// The directory must be absent, empty, or the still unused result of an identical call. Otherwise Restore returns
-// ErrNotEmpty. It can also return ErrRevisionTooHigh or ErrLocked. When run as root, Restore refuses a directory that
+// Restore returns ErrNotEmpty unless the directory is missing, empty, or was created by an identical call and hasn't
+// been used since. It can also return ErrRevisionTooHigh or ErrLocked. When run as root, it refuses a directory that
 // belongs to another user.
 func Restore(path string, state *machine.Machine, bump kv.Revision) error {
 	return standalone.Restore(path, state, bump)
@@ -46,31 +46,34 @@ func Restore(path string, state *machine.Machine, bump kv.Revision) error {
 
 // RepairPlan describes how a damaged data directory will be repaired. The directory stays locked until Close.
 type RepairPlan struct {
-	// Damage says what is wrong.
+	// Damage describes what is wrong with the directory.
 	Damage *DamagedError
-	// Revision, Keys and AuthEnabled describe the salvaged state, which is the one just before the first missing entry.
+	// Revision, Keys, and AuthEnabled describe the salvaged state, which is the state just before the first missing log
+	// entry.
 	Revision    kv.Revision
 	Keys        int64
 	AuthEnabled bool
-	// NewRevision is the revision of the repaired store. If any write may have been lost, it is higher than every
-	// revision that a client can have seen, and the store is compacted there. Otherwise, it equals Revision.
+	// NewRevision is the revision of the repaired store. If any write might have been lost, it is higher than any
+	// revision a client could have seen, and the store is compacted at that revision. Otherwise, it equals Revision.
 	NewRevision kv.Revision
-	// First and Last are the range of log indexes that the repair is known to lose, or 0 if there is none.
+	// First and Last delimit the log entries that the repair is known to lose. Both are 0 if there are none.
 	First, Last raft.Index
-	// CorrectsByte is set if a single damaged byte of the snapshot will be corrected. SavesNothing is set if
-	// neither the beginning of the log nor a usable snapshot is left, so that the store would be empty.
+	// CorrectsByte is set if the repair will correct a single damaged byte in the snapshot. SavesNothing is set if the
+	// repaired store would be empty because neither the start of the log nor a usable snapshot is left.
 	CorrectsByte, SavesNothing bool
-	// KeptIn is the subdirectory to which the damaged store will be moved. Links lists its parts that are symbolic
-	// links. They are moved too, so the repaired store does not use their targets.
+	// KeptIn is the subdirectory that the damaged files will be moved to, and Links lists any that are symbolic links.
+	// Because the links are moved too, the repaired store won't use their targets.
 	KeptIn string
 	Links  []string
 
 	inner *standalone.RepairPlan
 }
 
-// PlanRepair determines what can be salvaged from a data directory. It changes nothing, except that it completes an
-// interrupted repair or restore as Open would. It returns nil if the directory is not damaged, and any error of Verify
-// that a repair can't fix. Run as root, it refuses a store of another user.
+// PlanRepair determines what can be salvaged from a data directory. It doesn't modify the directory, except to complete
+// an interrupted repair or restore, as Open would.
+//
+// It returns nil if the directory isn't damaged. If Verify reports an error that a repair can't fix, PlanRepair returns
+// that error. When run as root, it refuses a store that belongs to another user.
 func PlanRepair(path string) (*RepairPlan, error) {
 	r, err := standalone.PlanRepair(path)
 	if r == nil {
@@ -82,8 +85,8 @@ func PlanRepair(path string) (*RepairPlan, error) {
 	}, nil
 }
 
-// Apply restores the salvaged state in place of the damaged store, whose files it moves to KeptIn unchanged. It is
-// atomic, so after any failure the repair can be planned and applied again.
+// Apply replaces the damaged store with the salvaged state, moving the damaged files to KeptIn unchanged. Because it is
+// atomic, you can plan and apply the repair again after any failure.
 func (r *RepairPlan) Apply() error { return r.inner.Apply() }
 
 // Close unlocks the directory.

@@ -21,7 +21,7 @@ const (
 // Size returns the bytes that count against the storage quota: the store's size plus a fixed amount per lease.
 func (m *Machine) Size() int64 { return m.store.Size() + leaseCost*int64(m.leases.Len()) }
 
-// Alarms returns the alarms that are raised, by member and kind.
+// Alarms returns the active alarms, sorted by member and kind.
 func (m *Machine) Alarms() []kv.MemberAlarm { return slices.Clone(m.alarms) }
 
 // admit returns an error if the storage quota or an alarm forbids r. If r exceeds the quota, admit schedules the
@@ -76,9 +76,9 @@ func (m *Machine) fitsQuota(r kv.Request, quota int64) bool {
 	return need == 0 || m.Size()+need < quota
 }
 
-// Growth returns an upper estimate of the bytes that r would add to Size if it were applied now. copies is the number
-// of puts in r that set IgnoreValue. Such a put copies the key's current value, so it can exceed the estimate if
-// another write makes that value longer before r is applied.
+// Growth returns an upper estimate of how many bytes r would add to Size if it were applied now. It also returns the
+// number of puts in r that set IgnoreValue. Because such a put copies the key's current value, it can exceed the
+// estimate if another write makes that value longer before r is applied.
 func (m *Machine) Growth(r kv.Request) (bytes, copies int64) {
 	bytes, copies = m.copiedValues(r)
 	return bytes + quotaCost(r), copies

@@ -10,28 +10,28 @@ import (
 	"github.com/castaway-kv/castaway/kv/mvcc"
 )
 
-// Authorize returns an error if caller may not make the request r in the current state; see auth.State.Authorize. For
-// a client's request, call it right before Apply.
+// Authorize returns an error if caller isn't currently allowed to make request r; see auth.State.Authorize. Call it
+// right before applying a client's request.
 func (m *Machine) Authorize(caller auth.Caller, r kv.Request) error {
 	return m.auth.Authorize(caller, r, m.leases)
 }
 
-// Apply applies a request as one atomic step. now is the time of this member's clock. It returns the response of the
-// corresponding type. After an error, keys, leases and alarms are unchanged. The errors are
+// Apply applies a request atomically and returns the corresponding type of response. now is the current time on this
+// member's clock. If Apply returns an error, the keys, leases, and alarms are unchanged.
 //
-//   - those of mvcc.Store.Execute, for requests on keys;
-//   - those of lease.Lessor's methods, for requests on leases. As in etcd, there are two
-//     exceptions for a lease that does not exist: a keep-alive returns the TTL 0, and a
-//     request for the remaining time returns -1;
-//   - those of auth.State.Apply, for requests on users and roles;
-//   - kv.ErrNoSpace and kv.ErrCorrupt, if an alarm forbids the request or the store has no
-//     room for it.
+// The possible errors depend on the request:
+//
+//   - Requests on keys return the errors from mvcc.Store.Execute.
+//   - Requests on leases return the errors from lease.Lessor's methods. As in etcd, a missing lease isn't an error for
+//     a keep-alive, which returns a TTL of 0, or for a time-to-live request, which returns -1.
+//   - Requests on users and roles return the errors from auth.State.Apply.
+//   - A request fails with kv.ErrNoSpace or kv.ErrCorrupt if an alarm forbids it or the store has no room for it.
 func (m *Machine) Apply(now time.Duration, r kv.Request) (kv.Response, error) {
 	return m.ApplyWithin(now, r, nil)
 }
 
-// ApplyWithin is like Apply, but charges its work to budget, as mvcc.Store.ExecuteValid does. The response must be
-// passed to mvcc.Finisher.Finish, and Work must be called while the machine is Busy.
+// ApplyWithin is like Apply but charges its work to budget, as mvcc.Store.ExecuteValid does. The caller must pass the
+// response to mvcc.Finisher.Finish and keep calling Work while the machine is Busy.
 func (m *Machine) ApplyWithin(now time.Duration, r kv.Request, budget *mvcc.Budget) (kv.Response, error) {
 	if err := m.admit(now, r); err != nil {
 		return nil, err

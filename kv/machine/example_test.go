@@ -28,9 +28,9 @@ func get(m *machine.Machine, key string) (pair kv.KeyValue) {
 	return pair
 }
 
-// Two clients increment a counter. Each reads it, and writes the next number in a
-// transaction that fails if the counter has changed. Then it reads again. The machine never
-// retries by itself.
+// Two clients increment a counter. Each one reads the counter and writes the next number in a transaction that fails if
+// the counter has changed. Since the machine never retries on its own, a client whose transaction fails has to read
+// again.
 func Example_counter() {
 	m := machine.New(machine.DefaultConfig(1))
 	swap := func(read kv.KeyValue) bool {
@@ -53,10 +53,10 @@ func Example_counter() {
 	// counter=2
 }
 
-// A lock is a key with a lease. The client that creates the key holds the lock, and keeps
-// the lease alive. If it crashes, the lease expires. But a client that was only slow does
-// not know that it has lost the lock. So all writes to the protected resource compare the
-// key's create revision, which serves as a fencing token.
+// A lock is a key with a lease. The client that creates the key holds the lock and keeps the lease alive, so the lock
+// is released if that client crashes. However, a client that was merely slow won't know that it has lost the lock. To
+// guard against this, every write to the protected resource compares the key's create revision, which serves as a
+// fencing token.
 func Example_lock() {
 	m := machine.New(machine.DefaultConfig(1))
 	m.Promote(0, 0)
@@ -102,8 +102,8 @@ func Example_lock() {
 	// precious=bob
 }
 
-// In an election, each candidate creates a key with a lease under a common prefix. The
-// candidate with the oldest key leads. The others wait until all older keys are deleted.
+// In an election, each candidate creates a key with a lease under a common prefix. The candidate with the oldest key is
+// the leader, and each of the others waits until all keys older than its own are deleted.
 func Example_election() {
 	m := machine.New(machine.DefaultConfig(1))
 	leader := func() string {
@@ -138,9 +138,8 @@ func Example_election() {
 	// cid receives: 0 @6 6 delete election/1
 }
 
-// After a reconnect, a client resumes its watch at the revision after the last one that it
-// has received. If that revision has been compacted, the watch is canceled. The client then
-// reads all keys, and watches from the next revision on.
+// After reconnecting, a client resumes its watch from the revision after the last one it received. If that revision has
+// been compacted, the watch is canceled, so the client reads all keys and watches from the next revision.
 func Example_watch() {
 	m := machine.New(machine.DefaultConfig(1))
 	var received kv.Revision

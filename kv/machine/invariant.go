@@ -11,8 +11,8 @@ import (
 	"github.com/castaway-kv/castaway/kv/watch"
 )
 
-// CheckInvariants returns an error if the store, the lessor or the watch hub of m is inconsistent, or if they don't fit
-// together. It visits the whole state, so it is meant for tests and the fuzzer.
+// CheckInvariants returns an error if m's store, lessor, or watch hub is inconsistent, either internally or with the
+// others. Because it visits the whole state, it is meant for tests and the fuzzer.
 func CheckInvariants(m *Machine) error {
 	return cmp.Or(
 		mvcc.CheckInvariants(m.store), lease.CheckInvariants(m.leases), watch.CheckInvariants(m.watches),

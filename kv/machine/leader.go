@@ -11,20 +11,22 @@ import (
 // retryInterval is how long the leader waits before it proposes the NoSpace alarm again.
 const retryInterval = 3 * time.Second
 
-// Promote tells the machine that its member now leads, and so expires leases. Call it once all entries of earlier
-// terms are applied. Every lease is reset to its TTL plus gracePeriod.
+// Promote tells the machine that its member is now the leader and therefore responsible for expiring leases. Call it
+// once all entries from earlier terms have been applied. It resets every lease to its TTL plus gracePeriod.
 func (m *Machine) Promote(now, gracePeriod time.Duration) { m.leases.Promote(now, gracePeriod) }
 
 // Resume shortens each lease to the time that it has left according to the wall clock. Call it after Promote when a
 // single node restarts. See [lease.Lessor.Resume].
 func (m *Machine) Resume(now time.Duration, wall kv.WallTime) { m.leases.Resume(now, wall) }
 
-// Demote tells the machine that its member no longer leads, so that it stops expiring leases.
+// Demote tells the machine that its member is no longer the leader and should stop expiring leases.
 func (m *Machine) Demote() { m.leases.Demote() }
 
-// DueProposals yields the requests that the leader must propose now: revocations of expired leases, and the NoSpace
-// alarm. They must be proposed only in the leader's own term. A request that is not applied within three seconds is
-// yielded again. If the caller stops early, the next call yields the rest. Followers get nothing.
+// DueProposals yields the requests that the leader needs to propose now: revocations of expired leases and the NoSpace
+// alarm. On a follower, it yields nothing. The leader must only propose these requests during its own term.
+//
+// A request that hasn't been applied within three seconds is yielded again. If the caller stops iterating early, the
+// next call yields the rest.
 func (m *Machine) DueProposals(now time.Duration) iter.Seq[kv.Request] {
 	return func(yield func(kv.Request) bool) {
 		// The lessor is primary only on the leader.

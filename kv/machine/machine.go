@@ -12,17 +12,17 @@ import (
 	"github.com/castaway-kv/castaway/kv/watch"
 )
 
-// Config configures a machine. Except for Member, Budget and Watch, all members of a cluster must
-// have the same configuration; otherwise their states differ.
+// Config configures a machine. To keep their states from diverging, all members of a cluster must use the same
+// settings, except for Member, Budget, and Watch.
 type Config struct {
-	// Member is this member's ID. Alarms that the member raises carry it.
+	// Member is this member's ID, which is included in the alarms it raises.
 	Member uint64
 	// Quota limits Machine.Size, in bytes. 0 means DefaultQuota, and a negative quota means no limit.
 	Quota int64
 	// Limits bounds the size of a request and the number of operations in a transaction.
 	Limits kv.Limits
-	// Budget limits the work of one call, counted in keys, versions or watchers visited. Only a single atomic write can
-	// exceed the limit. [Machine.Work] does the work that is left over. 0 means DefaultBudget.
+	// Budget limits how many keys, versions, or watchers a single call can visit, leaving the rest for [Machine.Work].
+	// Only an atomic write can exceed the limit. 0 means DefaultBudget.
 	Budget int
 	Lease  lease.Config
 	Watch  watch.Config
@@ -30,11 +30,11 @@ type Config struct {
 	User StateMachine
 }
 
-// DefaultBudget is the default of Config.Budget: about a millisecond of work.
+// DefaultBudget is the default for Config.Budget. It corresponds to about a millisecond of work.
 const DefaultBudget = watch.DefaultBudget
 
-// DefaultConfig returns the defaults of etcd: a quota of 2 GiB and leases of at least two
-// seconds, for an election timeout of one second.
+// DefaultConfig returns etcd's defaults: a 2 GiB quota and a minimum lease TTL of two seconds, which corresponds to an
+// election timeout of one second.
 func DefaultConfig(member uint64) Config {
 	return Config{
 		Member: member,
@@ -43,8 +43,8 @@ func DefaultConfig(member uint64) Config {
 	}
 }
 
-// Machine is one member's copy of the replicated state machine: store, leases, alarms, users and roles, plus its local
-// watchers.
+// Machine is one member's copy of the replicated state (the store, leases, alarms, users, and roles), along with that
+// member's own watchers.
 type Machine struct {
 	config Config
 	store  *mvcc.Store
@@ -78,7 +78,7 @@ func New(config Config) *Machine {
 // Store returns the machine's MVCC key-value store. The caller must not modify it.
 func (m *Machine) Store() *mvcc.Store { return m.store }
 
-// Leases returns the lessor. The caller must not modify it.
+// Leases returns the lessor, which tracks the machine's leases. The caller must not modify it.
 func (m *Machine) Leases() *lease.Lessor { return m.leases }
 
 // Watches returns the watch hub, which is notified of every change that Apply makes.
@@ -96,7 +96,7 @@ func (m *Machine) Budget() mvcc.Budget { return mvcc.Budget(m.config.Budget) }
 // Busy reports whether there is background work left for Work.
 func (m *Machine) Busy() bool { return m.watches.Busy() || m.store.Reclaiming() }
 
-// Work does a part of the background work, up to Config.Budget. It does not change the replicated state.
+// Work performs pending background work, up to Config.Budget. It doesn't change the replicated state.
 func (m *Machine) Work() {
 	m.watches.Work()
 	m.store.Reclaim(m.config.Budget)

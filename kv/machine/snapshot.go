@@ -28,9 +28,9 @@ const (
 	snapshotVersion = 2
 )
 
-// Save writes the state that all members share, in the format of Restore: keys with their
-// history, leases, alarms, users, roles, and the user's state machine. To continue using the machine at
-// the same time, save a Clone. Save only returns errors of w.
+// Save writes the replicated state in the format that Restore reads: the keys and their history, leases, alarms, users,
+// roles, and the user-defined state machine. To keep using the machine while saving, save a Clone instead. Save only
+// fails if w does.
 func (m *Machine) Save(w io.Writer) error {
 	b := blocks.NewWriter(w, snapshotKind, snapshotVersion)
 	b.Uvarint(uint64(m.leases.Len()))
@@ -60,10 +60,12 @@ func (m *Machine) Save(w io.Writer) error {
 	return m.store.Save(w)
 }
 
-// Restore replaces the state with one that Save wrote, without reading past its end. The machine is demoted. Watchers
-// keep their positions; if the snapshot lacks revisions that they need, they are canceled as after a compaction. If
-// the snapshot is damaged or incomplete, the error wraps mvcc.ErrDamaged. It can also wrap mvcc.ErrUnknownVersion or an
-// error of r. After an error, nothing has changed.
+// Restore replaces the machine's state with a snapshot written by Save, without reading past the end of the snapshot.
+// It also demotes the machine. Watchers keep their positions, but if the snapshot lacks revisions they need, they are
+// canceled as they would be after a compaction.
+//
+// If the snapshot is damaged or incomplete, the error wraps mvcc.ErrDamaged. It can also wrap mvcc.ErrUnknownVersion or
+// an error from r. After an error, the machine is unchanged.
 func (m *Machine) Restore(r io.Reader) error {
 	n := New(m.config)
 	if err := n.restoreMetadata(r); err != nil {
@@ -82,8 +84,9 @@ func (m *Machine) Restore(r io.Reader) error {
 	return nil
 }
 
-// LoadExport returns a new machine with the state that Save wrote to file. It fails like Restore. The error also wraps
-// mvcc.ErrDamaged if more data follows, which could be a newer export that was appended by mistake.
+// LoadExport returns a new machine with the state that Save wrote to file. It fails in the same cases as Restore. It
+// also returns an error wrapping mvcc.ErrDamaged if more data follows the state, since that could be a newer export
+// appended by mistake.
 func LoadExport(config Config, file io.Reader) (*Machine, error) {
 	m := New(config)
 	if err := m.Restore(file); err != nil {
@@ -100,8 +103,8 @@ func LoadExport(config Config, file io.Reader) (*Machine, error) {
 	return m, nil
 }
 
-// Assemble builds a machine from leases, users and a store, of which it takes ownership. It fails if a lease can't be
-// granted, or if a key is attached to a lease that is not listed.
+// Assemble builds a machine from a store, leases, and users, taking ownership of the store. It fails if a lease can't
+// be granted or if a key is attached to a lease that isn't listed.
 func Assemble(
 	config Config, store *mvcc.Store, leases iter.Seq2[kv.LeaseID, kv.TTL], users auth.State,
 ) (*Machine, error) {
@@ -120,9 +123,9 @@ func Assemble(
 	return m, nil
 }
 
-// SkipTo moves a machine that was rolled back past the revisions that its clients may have seen. It raises the store's
-// revision to the given one and compacts there. It also raises the revision of the users and roles, which invalidates
-// all earlier auth tokens.
+// SkipTo advances a machine that has been rolled back, so that it won't reuse revisions its clients might have seen. It
+// raises the store's revision to the given one and compacts there. It also raises the revision of the users and roles,
+// invalidating all earlier auth tokens.
 func (m *Machine) SkipTo(revision kv.Revision) error {
 	if err := m.store.BumpRevision(revision - m.store.Revision()); err != nil {
 		return err
@@ -155,7 +158,7 @@ func (m *Machine) attachStore(store *mvcc.Store) error {
 	return nil
 }
 
-// Adopt takes over the replicated state of n, and keeps m's watchers. n must not be used afterward.
+// Adopt replaces m's replicated state with n's while keeping m's watchers. n must not be used afterward.
 func (m *Machine) Adopt(n *Machine) {
 	m.store = n.store
 	m.leases = n.leases

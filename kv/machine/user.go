@@ -2,9 +2,9 @@ package machine
 
 import "github.com/castaway-kv/castaway/kv"
 
-// StateMachine is a user-defined state machine, which the cluster replicates together with
-// the store. It executes kv.CommandRequest. Its result must depend only on the sequence of
-// commands; otherwise the members' states differ, and a simulated run reports that.
+// StateMachine is a user-defined state machine that the cluster replicates alongside the store. It executes the
+// commands sent in a kv.CommandRequest. Its results must depend only on the sequence of commands. Otherwise, the
+// members' states will diverge, which a simulated run will report.
 type StateMachine interface {
 	// Apply executes a command and returns its result.
 	Apply(command string) (result string)
@@ -12,10 +12,10 @@ type StateMachine interface {
 	Query(query string) (result string)
 	// Clone returns an independent copy of the machine.
 	Clone() StateMachine
-	// Save serializes the machine's whole state for a snapshot. Equal states must give equal strings.
+	// Save serializes the machine's whole state for a snapshot. Equal states must produce equal strings.
 	Save() string
-	// Restore returns a machine with the given state, which Save produced, whatever the receiver's state is. It may
-	// overwrite and return the receiver.
+	// Restore returns a machine with the given state, as produced by Save, regardless of the receiver's current state.
+	// It may overwrite and return the receiver.
 	Restore(state string) (StateMachine, error)
 }
 

@@ -20,9 +20,9 @@ type inProcessClient = clientv3.Client
 
 func newClient(a *api.Server) (*clientv3.Client, error) { return dial(a, clientv3.Config{}) }
 
-// NewClient returns an additional etcd client that is connected within the process, for example to log in with
-// config.Username and config.Password. NewClient ignores config.Endpoints, and returns the errors of clientv3.New. The
-// caller must close the client.
+// NewClient returns an additional in-process etcd client, which is useful for logging in with config.Username and
+// config.Password. It ignores config.Endpoints and returns any error from clientv3.New. The caller must close the
+// client.
 func (s *Server) NewClient(config clientv3.Config) (*clientv3.Client, error) {
 	return dial(s.api, config)
 }
@@ -41,6 +41,6 @@ func dial(a *api.Server, config clientv3.Config) (*clientv3.Client, error) {
 	return clientv3.New(config)
 }
 
-// Client returns an etcd client that is connected within the process, and so needs neither a URL nor a certificate.
-// Every call returns the same client, which is not logged in. [Server.Close] closes the client.
+// Client returns an etcd client that connects within the process, so it doesn't need a URL or a certificate. Every call
+// returns the same anonymous client, which is closed by [Server.Close].
 func (s *Server) Client() *clientv3.Client { return s.client }

@@ -14,76 +14,80 @@ import (
 	"github.com/castaway-kv/castaway/server/standalone"
 )
 
-// Config configures a Server. The zero value keeps its data in memory and opens no port. Comments and error messages
-// give etcd's flag for each setting.
+// Config configures a Server. With the zero value, the server keeps its data in memory and doesn't open any ports. The
+// comments below name the etcd flag for each setting, because error messages refer to settings by their flags.
 type Config struct {
-	// Dir is the data directory (--data-dir). Empty means that nothing is kept when the server stops.
+	// Dir is the data directory (--data-dir). If it is empty, the data is lost when the server stops.
 	Dir string
-	// NoSync responds before a write is synced (--unsafe-no-fsync), so a power failure can lose acknowledged writes.
+	// NoSync acknowledges writes before they are synced (--unsafe-no-fsync), so a power failure can lose them.
 	NoSync bool
-	// Limits bounds the size of requests and of the store. Zero fields mean etcd's defaults.
+	// Limits restricts the size of requests and of the store. Fields that are zero use etcd's defaults.
 	Limits server.Limits
-	// Compaction says how much history is kept (--auto-compaction-retention). The zero value keeps all of it, until
-	// a client compacts it. Unlike server.Open, the server also keeps what etcd would have between two of its
-	// compactions, unless space is short. Dir remembers the setting for programs that use server.Open.
+	// Compaction controls how much history is kept (--auto-compaction-retention). By default, all history is kept until
+	// a client compacts it. Unlike server.Open, the server also keeps the extra history that etcd would accumulate
+	// between compactions, unless space is short. The setting is saved in Dir for programs that use server.Open.
 	Compaction server.Compaction
-	// ElectionTimeout (--election-timeout) only determines two other durations, as in etcd. The minimum TTL of a lease
-	// is 1.5 × ElectionTimeout, and a request times out after 5 s + 2 × ElectionTimeout. 0 means 1 s.
+	// ElectionTimeout (--election-timeout) is only used to derive two other durations, as in etcd: the minimum lease
+	// TTL (1.5 × ElectionTimeout) and the request timeout (5 s + 2 × ElectionTimeout). The default is 1 s.
 	ElectionTimeout time.Duration
-	// ProgressInterval is the time between progress notifications to idle watchers that requested them
-	// (--watch-progress-notify-interval). 0 means 10 minutes.
+	// ProgressInterval is how often idle watchers receive progress notifications, if they have requested them
+	// (--watch-progress-notify-interval). The default is 10 minutes.
 	ProgressInterval time.Duration
-	// Name is the member's name (--name). Empty means "default".
+	// Name is the member's name (--name). If it is empty, the name is "default".
 	Name string
 
-	// ClientURLs are where other processes can reach the server (--listen-client-urls), such as
-	// http://127.0.0.1:2379 or unix:///run/store.sock. The schemes https and unixs use TLS. Port 0 selects a free port.
-	// Only its owner can connect to a Unix socket.
+	// ClientURLs are the addresses at which other processes can reach the server (--listen-client-urls), such as
+	// http://127.0.0.1:2379 or unix:///run/store.sock. The https and unixs schemes use TLS, and port 0 selects a free
+	// port. A Unix socket only accepts connections from the user who owns it.
 	ClientURLs []string
 	// HTTPURLs moves the HTTP endpoints to separate URLs (--listen-client-http-urls). If it is set, ClientURLs serve
-	// only gRPC, the health checks and /version.
+	// only gRPC, the health checks, and /version.
 	HTTPURLs []string
 	// AdvertiseURLs appear in the member list (--advertise-client-urls). The default is ClientURLs, or
 	// http://in-process if there are none.
 	AdvertiseURLs []string
-	// PeerURLs appear in the member list (--initial-advertise-peer-urls), but nothing listens on them. The default is
-	// the peer URLs of the last server that used Dir, or else http://localhost:2380.
+	// PeerURLs appear in the member list (--initial-advertise-peer-urls), but nothing listens on them. They default to
+	// the peer URLs of the last server that used Dir, or to http://localhost:2380.
 	PeerURLs []string
-	// MetricsURLs serve only /metrics, /version and the health checks (--listen-metrics-urls).
+	// MetricsURLs serve only /metrics, /version, and the health checks (--listen-metrics-urls).
 	MetricsURLs []string
 	// TLS applies to all https and unixs URLs.
 	TLS TLS
-	// Auth configures tokens and the hashing of passwords. Clients enable authentication through the API, as in etcd.
+	// Auth configures tokens and password hashing. As in etcd, authentication itself is enabled through the API.
 	Auth Auth
 
-	// Origins lists the origins of the web pages that may use the HTTP endpoints (--cors), such as
-	// http://localhost:5173. * means all. Unlike in etcd, empty means none.
+	// Origins lists the web origins that are allowed to use the HTTP endpoints (--cors), such as http://localhost:5173,
+	// or * to allow any. Unlike in etcd, an empty list allows none.
 	Origins []string
-	// Hosts lists the host names that HTTP requests without TLS may be addressed to (--host-whitelist), as a defense
-	// against DNS rebinding. * means all. IP addresses, localhost and the hosts of AdvertiseURLs are always allowed.
-	// If Hosts is empty, only requests that may be from a web page are checked: those with an Origin header, and GETs,
-	// except when a monitoring program asks for a health check, /version or /metrics.
+	// Hosts defends against DNS rebinding by listing the host names that non-TLS HTTP requests can use
+	// (--host-whitelist), or * to allow any. IP addresses, localhost, and the hosts in AdvertiseURLs are always
+	// allowed.
+	//
+	// If Hosts is empty, the server only checks requests that might come from a web page: those with an Origin header,
+	// and GETs other than a monitoring program's requests for a health check, /version, or /metrics.
 	Hosts []string
 	// NoGateway disables the JSON gateway under /v3/ (--enable-grpc-gateway=false).
 	NoGateway bool
-	// V2 serves etcd's v2 API under /v2/ (--enable-v2). It lowers the minimum TTL of leases to one second.
+	// V2 serves etcd's v2 API under /v2/ (--enable-v2). It also lowers the minimum lease TTL to one second.
 	V2 bool
 	// Profile serves profiles of the whole process under /debug/pprof/ (--enable-pprof).
 	Profile bool
 
-	// MaxConnections limits the connections of all URLs together. 0 derives it from the limit on open files.
+	// MaxConnections limits the total number of connections across all URLs. By default, it is derived from the open
+	// file limit.
 	MaxConnections int
-	// MaxConcurrentStreams limits the streams of one connection (--max-concurrent-streams). 0 selects the default.
+	// MaxConcurrentStreams limits the streams per connection (--max-concurrent-streams). 0 selects the default.
 	MaxConcurrentStreams uint32
-	// KeepAliveMinTime is the shortest interval at which a client may ping. The server pings a connection that has
-	// been idle for KeepAliveInterval, and closes it after KeepAliveTimeout without a response (--grpc-keepalive-*).
-	// 0 selects etcd's defaults.
+	// KeepAliveMinTime is the minimum time that a client must wait between pings. The server itself pings a connection
+	// that has been idle for KeepAliveInterval and closes it if there's no response within KeepAliveTimeout
+	// (--grpc-keepalive-*). 0 selects etcd's defaults.
 	KeepAliveMinTime, KeepAliveInterval, KeepAliveTimeout time.Duration
 
-	// Record names a file to which the server writes all requests and responses. The command "castaway check" tests
-	// that history for linearizability. Empty means no recording. See [server.NewRecorder].
+	// Record, if not empty, names a file in which the server records all requests and responses except watches
+	// (--record). You can check the recorded history for linearizability with "castaway check".
 	Record string
-	// Log receives compactions, backups, and problems such as a slow disk or a failed login. nil means slog.Default.
+	// Log receives messages about compactions, backups, and problems such as a slow disk or a failed login. If it is
+	// nil, the server uses slog.Default.
 	Log *slog.Logger
 }
 
@@ -92,14 +96,15 @@ type Auth struct {
 	// Token is the kind of token (--auth-token): "simple", which is the default, or "jwt" with options, such as
 	// "jwt,sign-method=RS256,priv-key=FILE,pub-key=FILE,ttl=10m".
 	Token string
-	// TTL is how long a simple token may stay unused (--auth-token-ttl). 0 means 5 minutes.
+	// TTL is how long a simple token can go unused before it expires (--auth-token-ttl). The default is 5 minutes.
 	TTL time.Duration
-	// BcryptCost is the cost of hashing a new password (--bcrypt-cost), from 4 to 31. 0 means 10.
+	// BcryptCost is the cost of hashing a new password (--bcrypt-cost), from 4 to 31. The default is 10.
 	BcryptCost int
 }
 
-// Validate returns an error if a setting is invalid, or if a security setting would have no effect, such as
-// TLS.ClientCertAuth without TLS.CAFile. Validate reads no files. [Start] calls it, so most programs don't have to.
+// Validate returns an error if a setting is invalid or if a security setting would have no effect, such as
+// TLS.ClientCertAuth without TLS.CAFile. It doesn't read any files. Since [Start] calls it, most programs don't need
+// to.
 func (c *Config) Validate() error {
 	clients, errClients := parseEndpoints("--listen-client-urls", c.ClientURLs)
 	web, errWeb := parseEndpoints("--listen-client-http-urls", c.HTTPURLs)

@@ -11,7 +11,7 @@ import (
 	"github.com/castaway-kv/castaway/server/embed"
 )
 
-// A durable store in the same process, with etcd's client.
+// This example runs a durable store in the same process and uses it through etcd's client.
 func Example() {
 	ctx := context.Background()
 	dir, err := os.MkdirTemp("", "example")
@@ -35,7 +35,7 @@ func Example() {
 	// Output: hello
 }
 
-// Other processes can connect too.
+// This example opens a port so that other processes can connect.
 func Example_listeners() {
 	s, err := embed.Start(embed.Config{
 		ClientURLs:  []string{"http://127.0.0.1:0"}, // port 0 selects a free port
