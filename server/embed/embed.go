@@ -26,7 +26,7 @@ import (
 	"github.com/castaway-kv/castaway/server/standalone"
 )
 
-// Server is a running node with etcd's API. Its methods can be called from several goroutines.
+// Server is a running node that serves etcd's API. It is safe for concurrent use by multiple goroutines.
 type Server struct {
 	config    Config
 	tlsConfig *tls.Config
@@ -48,9 +48,11 @@ type Server struct {
 	closeOnce func() error
 }
 
-// Start opens the data directory and the listeners, and returns when the server is ready. The caller must close it.
-// It returns the errors of Config.Validate and server.Open, and those of reading the TLS files and of listening. After
-// an error, nothing is left open or running.
+// Start opens the data directory and the listeners, returning once the server is ready. The caller must close the
+// server.
+//
+// Start fails if Config.Validate or server.Open would, or if it can't read the TLS files or listen on a URL. After an
+// error, nothing is left open or running.
 func Start(config Config) (*Server, error) {
 	if err := config.Validate(); err != nil {
 		return nil, err
@@ -75,7 +77,7 @@ type TB interface {
 	Helper()
 }
 
-// StartTest is like [Start], but fails the test on an error, and closes the server when the test ends.
+// StartTest is like [Start], but it fails the test on an error and closes the server when the test ends.
 func StartTest(t TB, config Config) *Server {
 	t.Helper()
 	s, err := Start(config)
@@ -164,8 +166,8 @@ func rejectEtcdDir(dir string) error {
 	if _, err := os.Stat(filepath.Join(dir, "member")); dir == "" || err != nil {
 		return nil // server.Open reports a directory that can't be read
 	}
-	return fmt.Errorf("%s is a data directory of etcd: nothing was changed; "+
-		"give castaway another one with --data-dir; castaway restore takes over etcd's data", dir)
+	return fmt.Errorf("%s is an etcd data directory, which castaway can't use (nothing was changed): "+
+		"choose another one with --data-dir, and use castaway restore to import etcd's data", dir)
 }
 
 // completeURLs applies the defaults of the URLs in the member list, and sorts them as etcd does.
@@ -187,7 +189,7 @@ func (s *Server) completeURLs() {
 		if saved := strings.Fields(string(text)); len(c.PeerURLs) == 0 || slices.Equal(saved, c.PeerURLs) {
 			c.PeerURLs = saved
 		} else if err := files.WriteFile(c.Dir, name, []byte(strings.Join(c.PeerURLs, "\n")+"\n")); err != nil {
-			c.Log.Warn("the peer URLs can't be saved: set --initial-advertise-peer-urls at each start", "error", err)
+			c.Log.Warn("the peer URLs can't be saved: set --initial-advertise-peer-urls on every start", "error", err)
 		}
 	}
 	if len(c.PeerURLs) == 0 {
@@ -216,7 +218,7 @@ func (s *Server) startRecorder() (err error) {
 func (s *Server) startV2() *apiv2.Handler {
 	c := &s.config
 	if c.Compaction == (server.Compaction{}) {
-		c.Log.Warn("clients of v2 never compact, so the history grows until the quota is used up: " +
+		c.Log.Warn("v2 clients never compact, so the history will grow until it fills the quota: " +
 			"set --auto-compaction-retention")
 	}
 
@@ -245,8 +247,9 @@ func (s *Server) serve(listeners []listener, serveOne func(net.Listener, *tls.Co
 // inProcessURL is the endpoint of Server.Client. Any other would reach the same server.
 const inProcessURL = "http://in-process"
 
-// Node returns the underlying node, which executes the requests of package kv without gRPC. While authentication is
-// enabled, such requests need a context from [server.WithFullAccess]. Close the server, not the node.
+// Node returns the underlying node, which executes requests from package kv without going through gRPC. While
+// authentication is enabled, these requests need a context from [server.WithFullAccess]. To shut down, close the server
+// rather than the node.
 func (s *Server) Node() *server.Node { return (*server.Node)(s.node) }
 
 // ClientURLs returns Config.ClientURLs, with the ports that were bound.
@@ -262,11 +265,11 @@ func (s *Server) MetricsURLs() []string { return boundURLs(s.metricsListeners) }
 // call Close, which returns the cause.
 func (s *Server) Done() <-chan struct{} { return s.running.Done() }
 
-// Close responds to the requests in progress, ends all watches and connections, and releases the data directory. Close
-// waits for the requests a little longer than the request timeout. If the disk hangs, Close blocks until the disk
+// Close lets the requests in progress finish, ends all watches and connections, and releases the data directory. It
+// waits slightly longer than the request timeout for those requests. If the disk hangs, however, Close blocks until it
 // responds.
 //
-// Close returns the failure that stopped the server, if there was one. Further calls return the same result.
+// Close returns the failure that stopped the server, if there was one. Later calls return the same result.
 func (s *Server) Close() error { return s.closeOnce() }
 
 // close stops the parts that have started, from the outside in, so that each can finish its work with the next.

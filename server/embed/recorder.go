@@ -54,10 +54,10 @@ func newRecorder(node *server.Node, name string, onError func(error)) (*recorder
 	switch isNew := node.Status().Revision <= 1; {
 	case err != nil:
 	case isNew && size > 0:
-		err = fmt.Errorf("%s contains the history of another store, and this one is empty: choose a new file", name)
+		err = fmt.Errorf("%s already contains a history, but the store is empty: choose a new file", name)
 	case !isNew && size == 0:
 		err = fmt.Errorf("%s is empty, but the store is not: "+
-			"a history begins with an empty store, so choose an empty data directory", name)
+			"a recording must start with an empty store, so choose an empty data directory", name)
 	}
 	if err != nil {
 		return nil, errors.Join(err, file.Close())

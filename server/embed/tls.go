@@ -17,21 +17,22 @@ import (
 
 // TLS configures the https and unixs URLs of a Server.
 type TLS struct {
-	// CertFile and KeyFile hold the server's certificate and its key, in PEM format (--cert-file, --key-file). New
-	// connections use the files' current contents. While those are invalid, as in the middle of a renewal, the
-	// previous certificate stays in use.
+	// CertFile and KeyFile contain the server's certificate and key in PEM format (--cert-file, --key-file). New
+	// connections use the files' current contents. If the files are invalid, as they might be in the middle of a
+	// renewal, the server keeps using the previous certificate.
 	CertFile, KeyFile string
-	// Auto generates a self-signed certificate at each start if there is no CertFile (--auto-tls). It is valid for
-	// AutoValidity (--self-signed-cert-validity); 0 means a year.
+	// Auto generates a self-signed certificate on each start if there is no CertFile (--auto-tls). The certificate is
+	// valid for AutoValidity (--self-signed-cert-validity), which defaults to a year.
 	Auto         bool
 	AutoValidity time.Duration
 
-	// CAFile holds the certificate authorities in PEM format (--trusted-ca-file). If it is set, every client needs a
-	// certificate from one of them. A [Server] rereads CAFile and CRLFile every second and on each handshake, closing
-	// the connections that they no longer allow. While either file is missing or invalid, it rejects new connections
-	// but keeps the open ones.
+	// CAFile contains the trusted certificate authorities in PEM format (--trusted-ca-file). If it is set, every client
+	// needs a certificate from one of them. A [Server] rereads CAFile and CRLFile every second and on each handshake,
+	// closing any connections they no longer allow. While either file is missing or invalid, it rejects new connections
+	// but keeps existing ones.
 	CAFile string
-	// ClientCertAuth states that clients need a certificate (--client-cert-auth), so that a missing CAFile is an error.
+	// ClientCertAuth requires client certificates (--client-cert-auth), making it an error to omit CAFile. When
+	// authentication is enabled, a certificate's common name identifies the user.
 	ClientCertAuth bool
 	// CRLFile holds a certificate revocation list in DER format, or several in PEM format (--client-crl-file), each
 	// signed by an authority in CAFile.
@@ -40,19 +41,19 @@ type TLS struct {
 	// IP addresses (--client-cert-allowed-hostname).
 	AllowedHostnames []string
 
-	// MinVersion and MaxVersion are tls.VersionTLS12 or tls.VersionTLS13 (--tls-min-version, --tls-max-version). 0
-	// allows both.
+	// MinVersion and MaxVersion are tls.VersionTLS12 or tls.VersionTLS13 (--tls-min-version, --tls-max-version). By
+	// default, both versions are allowed.
 	MinVersion, MaxVersion uint16
-	// CipherSuites restricts the cipher suites of TLS 1.2 (--cipher-suites). Those of TLS 1.3 are fixed.
+	// CipherSuites restricts the cipher suites for TLS 1.2 (--cipher-suites). TLS 1.3's suites aren't configurable.
 	CipherSuites []uint16
 }
 
 func (t *TLS) hasCertificate() bool { return t.CertFile != "" || t.Auto }
 
-// Load validates the settings, reads the files, and returns a TLS configuration for a listener of your own. You don't
-// need to call Load for a [Server]. Warnings, and later failures to reload a file, are written to log.
+// Load validates the settings, reads the files, and returns a TLS configuration for your own listener. You don't need
+// to call it for a [Server]. Warnings and any later failures to reload a file are written to log.
 //
-// The configuration checks client certificates only during handshakes, so it won't close an open connection when its
+// The configuration only checks client certificates during handshakes, so it won't close an open connection when its
 // certificate is revoked.
 func (t *TLS) Load(log *slog.Logger) (*tls.Config, error) {
 	if err := t.validate(nil, nil); err != nil {
@@ -81,7 +82,7 @@ func (t *TLS) validate(clients, others []endpoint) error {
 		return errors.New("--self-signed-cert-validity must not be negative")
 	// etcd falls back on the system's authorities, which admits everyone who has a certificate for a web site.
 	case t.CAFile == "" && t.ClientCertAuth:
-		return errors.New("--client-cert-auth needs --trusted-ca-file, the authorities that sign clients' certificates")
+		return errors.New("--client-cert-auth needs --trusted-ca-file to verify client certificates")
 	case t.CAFile == "" && t.CRLFile != "":
 		return errors.New("--client-crl-file needs --trusted-ca-file: without it, clients need no certificate")
 	case t.CAFile == "" && len(t.AllowedHostnames) > 0:

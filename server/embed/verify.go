@@ -54,12 +54,12 @@ func (v *clientVerifier) verify(chains [][]*x509.Certificate) error {
 	leaf := chains[0][0]
 	isValidFor := func(name string) bool { return leaf.VerifyHostname(name) == nil }
 	if len(v.hostnames) > 0 && !slices.ContainsFunc(v.hostnames, isValidFor) {
-		return fmt.Errorf("the certificate of %q has no name in --client-cert-allowed-hostname", leaf.Subject)
+		return fmt.Errorf("the certificate of %q matches no name in --client-cert-allowed-hostname", leaf.Subject)
 	}
 
 	for _, c := range certificates {
 		if v.revoked[certificateID{string(c.RawIssuer), c.SerialNumber.String()}] {
-			return fmt.Errorf("the certificate of %q with the serial number %x is revoked", c.Subject, c.SerialNumber)
+			return fmt.Errorf("the certificate of %q (serial number %x) is revoked", c.Subject, c.SerialNumber)
 		}
 	}
 	return nil
@@ -142,7 +142,7 @@ func (r *revocations) add(der []byte, authorities []*x509.Certificate) error {
 		}
 	}
 	if !isSigned {
-		return fmt.Errorf("the list of %q is not signed by an authority in --trusted-ca-file", contents.Issuer)
+		return fmt.Errorf("the list issued by %q is not signed by an authority in --trusted-ca-file", contents.Issuer)
 	}
 
 	if next := contents.NextUpdate; !next.IsZero() && (r.nextUpdate.IsZero() || next.Before(r.nextUpdate)) {
@@ -175,7 +175,7 @@ func parseAuthorities(data []byte) ([]*x509.Certificate, error) {
 		return nil, err
 	}
 	if len(blocks) == 0 {
-		return nil, errors.New("it has no certificate in PEM format")
+		return nil, errors.New("it contains no certificate in PEM format")
 	}
 	return x509.ParseCertificates(slices.Concat(blocks...))
 }
@@ -185,7 +185,7 @@ func parseAuthorities(data []byte) ([]*x509.Certificate, error) {
 func decodePEM(data []byte, blockType string) (blocks [][]byte, err error) {
 	for block, rest := pem.Decode(data); block != nil; block, rest = pem.Decode(rest) {
 		if block.Type != blockType {
-			return nil, fmt.Errorf("expected PEM blocks of the type %s, found %s", blockType, block.Type)
+			return nil, fmt.Errorf("expected PEM blocks of type %s, found %s", blockType, block.Type)
 		}
 		blocks = append(blocks, block.Bytes)
 	}

@@ -148,7 +148,7 @@ func TestServeRecord(t *testing.T) {
 
 	problems.Reset()
 	if status := cli.Execute(t.Context(), newRootCommand(), append([]string{"serve", "--listen-client-urls", "http://127.0.0.1:0"}, args...), nil, io.Discard, &problems); status == cli.StatusOK ||
-		!strings.Contains(problems.String(), "a history begins with an empty store") {
+		!strings.Contains(problems.String(), "a recording must start with an empty store") {
 		t.Errorf("with a file that lacks the beginning: exit status %d: %s", status, &problems)
 	}
 }
