@@ -35,7 +35,7 @@ export const asString: Decoding<string> = (bytes) => {
   try {
     return utf8.decode(bytes);
   } catch (cause) {
-    throw new EncodingError("a key or a value in the response is not UTF-8: read it with store.bytes", {
+    throw new EncodingError("a key or value in the response is not UTF-8: read it with store.bytes", {
       cause,
     });
   }
@@ -151,7 +151,7 @@ export class Reader<T extends Data> {
         return { type: "txn", revision, succeeded, responses };
       }
       default:
-        throw new Error(`a bug, please report it: the response has the kind ${kind}`);
+        throw new Error(`unknown response kind ${kind}: this is a bug, so please report it`);
     }
   }
 }
@@ -159,9 +159,9 @@ export class Reader<T extends Data> {
 /** The limits that etcd's messages don't give. They are kv.MaxTxnOps, kv.MaxRequestBytes and kv.MaxTTL. */
 const LIMITS: Record<string, string> = {
   "etcdserver: too many operations in txn request":
-    "compare, success and failure may each have 128 items, and a nested transaction 128 less the longest list " +
-    "of its parent; split the transaction, or spread its operations over nested ones",
-  "etcdserver: request is too large": "a request may have 1.5 MiB, with all its keys and values; split it",
+    "compare, success, and failure are limited to 128 items each (in a nested transaction, 128 minus the " +
+    "length of its parent's longest list); split the transaction or spread its operations over nested ones",
+  "etcdserver: request is too large": "the limit is 1.5 MiB, including all keys and values; split it up",
   "etcdserver: too large lease TTL": "the maximum is 9000000000 seconds",
 };
 
@@ -174,20 +174,20 @@ export function invalidRequest(message: string): InvalidRequestError {
 const ERRORS: ((message: string, revision: number) => StoreError)[] = [
   invalidRequest,
   (message) => new OutcomeUnknownError(`${message}; the write may have taken effect`),
-  (message, revision) => new CompactedError(`${message}; the oldest one is ${revision}`, revision),
+  (message, revision) => new CompactedError(`${message}; the oldest available is ${revision}`, revision),
   (message) => new FutureRevisionError(message),
   (message) => new LeaseNotFoundError(message),
   (message) =>
     new NoSpaceError(
       `${message}: the quota (256 MiB by default; see status()) or the disk is too small for the keys ` +
         "and their history; delete keys and call reclaimSpace(), which discards all history; " +
-        "if the store was ever told to keep more history, open it with history: 0 to undo that; " +
+        "if you ever set the history option, open the store with history: 0 to reset it; " +
         MIN_BROWSER_SPACE,
     ),
   (message) =>
     new LockedError(
       `${message} by another thread or process, such as a worker: close the store there first; ` +
-        "calls of open share a store only within one thread and one global object; " +
+        "calls to open only share a store within the same thread and global object; " +
         "in Next.js, open it during a request, not at the top level of a module",
     ),
   (message) => new DamagedError(message),

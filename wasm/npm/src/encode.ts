@@ -141,7 +141,7 @@ function optionalInteger(name: string, value: unknown): number {
 export function checkLease(id: unknown): bigint {
   const value = typeof id === "string" && /^-?\d{1,19}$/.test(id) ? BigInt(id) : undefined;
   if (value !== undefined && BigInt.asIntN(64, value) === value) return value;
-  throw invalidArgument("lease", "the ID of a lease, a string with a decimal integer of 64 bits", id);
+  throw invalidArgument("lease", "a lease ID (a 64-bit integer as a decimal string)", id);
 }
 
 function indexOf(name: string, value: unknown, choices: readonly unknown[]): number {

@@ -1,21 +1,21 @@
 import { brandClasses } from "./brand.ts";
 
 /**
- * The base class of the store's errors. A call that throws one has written nothing, unless the error is an
- * OutcomeUnknownError or an EncodingError.
+ * The base class of the store's errors. Except for OutcomeUnknownError and EncodingError, these errors mean that the
+ * call didn't write anything.
  */
 export class StoreError extends Error {
   override name = "StoreError";
 }
 
-/** The store has rejected a request, for example one with an empty key. The message begins with etcd's. */
+/** The store rejected a request, for example because its key is empty. The message starts with etcd's error text. */
 export class InvalidRequestError extends StoreError {
   override name = "InvalidRequestError";
 }
 
 /**
- * A write may or may not have taken effect, and may still do so. Repeat it only if doing it twice is harmless, for
- * example in a transaction whose comparison the first attempt makes false.
+ * A write might have taken effect, or might still do so. Only retry it if applying it twice is harmless, as with a
+ * transaction whose comparison would fail if the first attempt had succeeded.
  */
 export class OutcomeUnknownError extends StoreError {
   override name = "OutcomeUnknownError";
@@ -33,7 +33,7 @@ export class CompactedError extends StoreError {
   }
 }
 
-/** A read or a compaction names a revision that does not exist yet. */
+/** A read or compaction specifies a revision that doesn't exist yet. */
 export class FutureRevisionError extends StoreError {
   override name = "FutureRevisionError";
 }
@@ -57,19 +57,22 @@ export class LockedError extends StoreError {
 }
 
 /**
- * Acknowledged data is missing from the directory, or its files do not belong together. `castaway verify` and
- * `castaway repair` can examine it.
+ * Acknowledged data is missing from the directory, or its files don't belong together. Use `castaway verify` to examine
+ * the damage and `castaway repair` to fix it.
  */
 export class DamagedError extends StoreError {
   override name = "DamagedError";
 }
 
-/** The store is closed, can't be opened, has failed, or does not respond. */
+/** The store is closed, can't be opened, has failed, or isn't responding. */
 export class UnavailableError extends StoreError {
   override name = "UnavailableError";
 }
 
-/** A response has a key or a value that is not UTF-8. The request was executed. Use `store.bytes` for such data. */
+/**
+ * The request was executed, but its response contains a key or value that isn't valid UTF-8. Use `store.bytes` for such
+ * data.
+ */
 export class EncodingError extends StoreError {
   override name = "EncodingError";
 }

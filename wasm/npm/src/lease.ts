@@ -11,11 +11,11 @@ type Send<T extends Data> = (call: Call, options: CallOptions) => Promise<Reader
 const MAX_DELAY_MS = 2 ** 31 - 1;
 
 /**
- * A lease gives keys a limited lifetime. Get one from `store.lease`, and pass its `id` to `put`. When the lease expires
- * or is revoked, its keys are deleted, and its methods throw LeaseNotFoundError.
+ * A lease gives keys a limited lifetime. Get one from `store.lease` and pass its `id` to `put`. When the lease expires
+ * or is revoked, its keys are deleted and its methods start throwing LeaseNotFoundError.
  */
 export class Lease<T extends Data = string> {
-  /** The lease's ID: a 64-bit integer in decimal digits, as in etcd's JSON API. */
+  /** The lease's ID, a 64-bit integer written in decimal as in etcd's JSON API. */
   readonly id: string;
   readonly #send: Send<T>;
   readonly #storeEnded: AbortSignal;
@@ -28,7 +28,7 @@ export class Lease<T extends Data = string> {
     bindMethods(this);
   }
 
-  /** Renews the lease once, and returns its new time to live in seconds. */
+  /** Renews the lease once and returns its new time to live in seconds. */
   async keepAlive(options: CallOptions = {}): Promise<number> {
     const reply = await this.#send(encode.keepAlive(this.id), options);
     reply.bigint();
@@ -38,8 +38,8 @@ export class Lease<T extends Data = string> {
   }
 
   /**
-   * Keeps renewing the lease, at intervals of a third of its time to live. The promise resolves when `signal` is
-   * aborted. It rejects if a renewal fails, or if the store is closed.
+   * Keeps renewing the lease each time a third of its time to live has passed. The promise resolves when `signal` is
+   * aborted, and it rejects if a renewal fails or the store is closed.
    */
   async keepAliveUntil(signal: AbortSignal): Promise<void> {
     if (typeof signal?.aborted !== "boolean") throw invalidArgument("signal", "an AbortSignal", signal);
@@ -53,7 +53,7 @@ export class Lease<T extends Data = string> {
     }
   }
 
-  /** Returns the remaining time and the keys of the lease. */
+  /** Returns the lease's remaining time and its keys. */
   async timeToLive(options: CallOptions = {}): Promise<LeaseStatus<T>> {
     const reply = await this.#send(encode.timeToLive(this.id), options);
     reply.bigint();
@@ -63,13 +63,13 @@ export class Lease<T extends Data = string> {
     return { ttl, grantedTtl, keys: reply.list(() => reply.data()) };
   }
 
-  /** Ends the lease, and deletes its keys in one revision. */
+  /** Ends the lease, deleting all of its keys in one revision. */
   async revoke(options: CallOptions = {}): Promise<void> {
     await this.#send(encode.revoke(this.id), options);
   }
 
   #notFound(): LeaseNotFoundError {
-    return new LeaseNotFoundError(`the lease ${this.id} has expired or was revoked`);
+    return new LeaseNotFoundError(`lease ${this.id} has expired or been revoked`);
   }
 }
 

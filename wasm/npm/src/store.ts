@@ -52,12 +52,12 @@ export interface Persistence {
 }
 
 /**
- * A key-value store with etcd's semantics. Get one from `open`. Every call is linearizable: it takes effect atomically,
- * at one moment between its start and its result. Each change increases the store's revision, a counter by which you
- * can read or watch earlier states.
+ * A key-value store with etcd's semantics, as returned by `open`. Every call is linearizable, meaning that it takes
+ * effect atomically at some point between its start and its result. Each change increments the store's revision, a
+ * counter that you can use to read or watch earlier states.
  *
- * Keys and values are returned as `T`: as strings by default, and as Uint8Arrays by `store.bytes`. An invalid argument
- * causes a TypeError, and a failure of the store causes a StoreError.
+ * Keys and values are returned as `T`, which is a string by default and a Uint8Array for `store.bytes`. Invalid
+ * arguments cause a TypeError, and all other failures cause a StoreError.
  *
  * @example
  * const store = await open("data");
@@ -88,19 +88,19 @@ export class Store<T extends Data = string> {
     return new Store(client, asString, name || `memory #${++storesInMemory}`, persistence);
   }
 
-  /** The same store, with keys and values returned as bytes. */
+  /** A view of the same store that returns keys and values as bytes. */
   get bytes(): Store<Uint8Array> {
     this.#bytes ??= new Store(this.#client, asBytes, this.#name, this.#persistence);
     return this.#bytes;
   }
 
-  /** Returns a key with its value, or undefined if it does not exist. */
+  /** Returns a key and its value, or undefined if the key doesn't exist. */
   async get(key: Data, options: GetOptions & CallOptions = {}): Promise<KeyValue<T> | undefined> {
     const call = encode.range(toSpan(toBytes("key", key)), options);
     return ((await this.#send(call, options, ["revision", "signal"])).result() as ListResult<T>).kvs[0];
   }
 
-  /** Returns the keys of a range with their values, all from the same revision. The default range is all keys. */
+  /** Returns the keys and values in a range, all from the same revision. By default, it returns every key. */
   async list(
     keys: Exclude<Keys, Data> = { prefix: "" },
     options: ListOptions & CallOptions = {},
@@ -110,11 +110,12 @@ export class Store<T extends Data = string> {
   }
 
   /**
-   * Yields the keys of a range in ascending order. Unlike `list`, it holds only a few keys in memory at a time. All
-   * keys come from the revision that is current at the first `next()`, so the loop may rewrite or delete them as it goes.
+   * Yields the keys in a range in ascending order. Unlike `list`, it only holds a few keys in memory at a time. All
+   * keys come from the revision that was current at the first `next()`, so the loop can rewrite or delete them as it
+   * goes.
    *
-   * The store keeps that revision until the loop ends. It gives up, and the iterator may throw CompactedError, if the
-   * history outgrows its budget by 128 MiB or fills the quota, or if 256 keys take the loop more than five minutes.
+   * The store normally keeps that revision until the loop ends. However, the iterator might throw CompactedError if the
+   * history exceeds its budget by 128 MiB or fills the quota, or if the loop spends more than five minutes on 256 keys.
    */
   iterate(
     keys: Exclude<Keys, Data> = { prefix: "" },
@@ -167,37 +168,40 @@ export class Store<T extends Data = string> {
     }
   }
 
-  /** Creates a key or replaces its value. A request may have up to 1.5 MiB. */
+  /** Creates a key or replaces its value. The request can be up to 1.5 MiB. */
   async put(key: Data, value: Data, options: PutOptions & CallOptions = {}): Promise<PutResult> {
     const call = encode.put(key, value, options.lease);
     return (await this.#send(call, options, ["lease", "signal"])).result() as PutResult;
   }
 
-  /** Deletes a key, or all keys of a range in one revision. */
+  /** Deletes a key, or every key in a range, in a single revision. */
   async delete(keys: Keys, options: CallOptions = {}): Promise<DeleteResult> {
     return (await this.#send(encode.delete(toSpan(keys)), options)).result() as DeleteResult;
   }
 
   /**
-   * Executes a transaction atomically. If a comparison is false, the call does not throw, but returns `succeeded:
-   * false`. Each of `compare`, `success` and `failure` may have up to 128 items, and a branch may change a key only
-   * once. An item may be a nested transaction, so 64 of them can have 64 operations each.
+   * Executes a transaction atomically. If a comparison is false, the call returns `succeeded: false` instead of
+   * throwing.
+   *
+   * `compare`, `success`, and `failure` can each contain up to 128 items, and a branch can change each key only once.
+   * To write more keys, nest transactions: for example, 64 nested transactions can contain 64 operations each.
    */
   async txn(transaction: Transaction, options: CallOptions = {}): Promise<TxnResult<T>> {
     return (await this.#send(encode.txn(transaction), options)).result() as TxnResult<T>;
   }
 
   /**
-   * Atomically replaces the value of a key with the result of `change`, which gets undefined if the key does not
-   * exist. The key keeps its lease, and a new key gets that of the option `lease`. If `change` throws, nothing is
-   * written.
+   * Atomically replaces a key's value with the result of `change`, which receives undefined if the key doesn't exist.
+   * An existing key keeps its lease, while a new key is attached to the one in the `lease` option. If `change` throws,
+   * nothing is written.
    *
-   * This is a compare-and-swap on the mod revision. If another writer came first, `change` is called again with the new
-   * value. It never retries after an error: after OutcomeUnknownError, that could apply the change twice.
+   * `update` writes with a compare-and-swap on the mod revision, calling `change` again with the new value if another
+   * writer gets there first. It never retries after an error, since retrying after an OutcomeUnknownError could apply
+   * the change twice.
    *
-   * Within a process or a tab, updates of one key take turns, so that they don't conflict with each other. A call of
-   * `change` that takes more than a second, or up to 16 in a retry, lets the next one begin.
-   * If `change` itself writes the key on every call, `update` never finishes.
+   * To avoid conflicts, updates to the same key within a process or tab run one at a time. However, the next one starts
+   * anyway if `change` takes more than a second (or up to 16 seconds on a retry). If `change` itself writes the key
+   * every time it's called, `update` never finishes.
    */
   async update<Value extends Data>(
     name: Data,
@@ -229,14 +233,14 @@ export class Store<T extends Data = string> {
     }
   }
 
-  /** Starts to watch a key or a range for changes. Read the events with `for await`. */
+  /** Starts watching a key or range for changes. Read the events with `for await`. */
   watch(keys: Keys, options: WatchOptions = {}): Watch<T> {
     return new Watch(this.#client, this.#decode, keys, options);
   }
 
   /**
-   * Grants a lease that expires after `ttl` seconds unless it is renewed. A `ttl` of 1 is raised to 2. The time
-   * keeps running while the store is closed.
+   * Grants a lease that expires after `ttl` seconds unless it is renewed. A `ttl` of 1 is raised to 2. The lease keeps
+   * counting down while the store is closed.
    */
   async lease(ttl: number, options: CallOptions = {}): Promise<Lease<T>> {
     return this.#lease((await this.#send(encode.grant(ttl), options)).bigint());
@@ -248,22 +252,22 @@ export class Store<T extends Data = string> {
     return reply.list(() => this.#lease(reply.bigint()));
   }
 
-  /** Discards the history before a revision. Current values stay, however old they are. */
+  /** Discards the history before a revision. Current values are kept, however old they are. */
   async compact(revision: number, options: CallOptions = {}): Promise<void> {
     await this.#send(encode.compact(revision), options);
   }
 
   /**
-   * Discards all history, frees its disk space, and allows writes again after a NoSpaceError. The disk must have room
-   * for one copy of the remaining keys. The history may be discarded even if the call fails.
+   * Discards all history and frees its disk space, allowing writes again after a NoSpaceError. The disk must have room
+   * for one copy of the remaining keys. The history might be discarded even if the call fails.
    */
   async reclaimSpace(options: CallOptions = {}): Promise<void> {
     await this.#send(encode.reclaim(), options);
   }
 
   /**
-   * Returns all keys with their history, and the leases, at one revision. `importSnapshot` and `castaway restore` read
-   * the result.
+   * Returns a snapshot of all keys, their history, and the leases as of a single revision. You can load it with
+   * `importSnapshot` or `castaway restore`.
    */
   async exportSnapshot(options: CallOptions = {}): Promise<Uint8Array<ArrayBuffer>> {
     return (await this.#send(encode.export(), options)).rest().slice();
@@ -288,11 +292,12 @@ export class Store<T extends Data = string> {
   }
 
   /**
-   * Waits for the requests that have been sent, and closes the store. An `update` that has not sent its write yet
-   * fails. Watches end between revisions, and may miss the latest. If the store failed earlier, `close` still releases it, and
-   * throws the cause of the failure.
+   * Waits for the requests that have already been sent, then closes the store. An `update` that hasn't sent its write
+   * yet will fail. Watches end between revisions and might miss the latest ones. If the store had already failed,
+   * `close` still releases it but throws the cause of the failure.
    *
-   * Other callers of `open` can continue to use the same store. A program that exits without `close` loses no data.
+   * Other callers of `open` can keep using the same store. You won't lose data if your program exits without calling
+   * `close`.
    */
   close(): Promise<void> {
     return this.#client.close();

@@ -1,7 +1,7 @@
 /** A key or a value. A string is stored as UTF-8. */
 export type Data = string | Uint8Array;
 
-/** One key, all keys with a prefix, or the keys from `start` up to but excluding `end`. Keys are ordered by bytes. */
+/** One key, all keys with a prefix, or the keys from `start` up to but excluding `end`, in byte order. */
 export type Keys = Data | { prefix: Data } | { start: Data; end?: Data | undefined };
 
 /** A key with its value. */
@@ -18,20 +18,20 @@ export interface KeyValue<T extends Data = string> {
   lease?: string;
 }
 
-/** The options of `open`. */
+/** Options for `open`. */
 export interface OpenOptions {
-  /** Acknowledges a write before it is synced, so a power failure may lose the latest writes. The default is false. */
+  /** Acknowledges writes before syncing them, so a power failure might lose the latest ones. The default is false. */
   noSync?: boolean | undefined;
-  /** The size limit of the store in bytes, including its history. All of it is in memory. The default is 256 MiB. */
+  /** The maximum size of the store in bytes, including history. It's all kept in memory. The default is 256 MiB. */
   quota?: number | undefined;
   /**
-   * The minimum number of recent revisions that stay readable. The store keeps them even if writes then fail for lack
-   * of space. Infinity keeps all revisions. Beyond these, the store keeps recent history that is limited by its size.
+   * The minimum number of recent revisions that stay readable, or Infinity to keep them all. The store keeps them even
+   * if this makes writes fail for lack of space. It also keeps additional recent history, up to a size limit.
    *
    * The store remembers this setting and applies it whenever the option is omitted. A new store starts at 0.
    */
   history?: number | undefined;
-  /** Opens a directory even if the host can't lock it. Then you must make sure that nobody else opens it. */
+  /** Opens a directory even if the host can't lock it. You must then ensure that nothing else opens it. */
   allowUnlocked?: boolean | undefined;
   /**
    * After the first write to a named store, asks the browser never to delete the origin's data on its own. The default
@@ -40,26 +40,26 @@ export interface OpenOptions {
   persist?: boolean | undefined;
 }
 
-/** The options that every request accepts. */
+/** Options that every request accepts. */
 export interface CallOptions {
   /**
    * Aborts the call, which then rejects with the signal's reason. A write that has already been sent rejects with
-   * OutcomeUnknownError instead, because it may still take effect.
+   * OutcomeUnknownError instead, because it might still take effect.
    */
   signal?: AbortSignal | undefined;
 }
 
-/** The options of `store.get`. */
+/** Options for `store.get`. */
 export interface GetOptions {
   /** Reads the store as of this revision instead of the newest. */
   revision?: number | undefined;
 }
 
-/** The options of `store.list`, and of a `get` in a transaction. */
+/** Options for `store.list`, and for a `get` in a transaction. */
 export interface ListOptions extends GetOptions {
   /** The maximum number of keys to return. */
   limit?: number | undefined;
-  /** The field by which the results are sorted. The default is "key". */
+  /** The field to sort the results by. The default is "key". */
   sortBy?: "key" | "version" | "createRevision" | "modRevision" | "value" | undefined;
   descending?: boolean | undefined;
   /** Omits the values: each result has an empty `value`. */
@@ -68,7 +68,7 @@ export interface ListOptions extends GetOptions {
 
 export type IterateOptions = Pick<ListOptions, "revision" | "keysOnly">;
 
-/** The options of `store.put`. */
+/** Options for `store.put`. */
 export interface PutOptions {
   /**
    * The ID of the lease to attach the key to. The key is deleted when that lease expires or is revoked. A put without
@@ -77,23 +77,23 @@ export interface PutOptions {
   lease?: string | undefined;
 }
 
-/** The options of `store.update`. */
+/** Options for `store.update`. */
 export interface UpdateOptions {
-  /** The ID of the lease for the key if `update` creates it. A key that exists keeps its own lease, or stays without. */
+  /** The ID of the lease to attach the key to if `update` creates it. This has no effect on an existing key. */
   lease?: string | undefined;
 }
 
-/** The options of `store.watch`. */
+/** Options for `store.watch`. */
 export interface WatchOptions extends CallOptions {
-  /** The first revision whose events are reported. The default is the next one. */
+  /** The first revision to report events for. By default, the watch starts with the next revision. */
   from?: number | undefined;
   /** Adds the key's previous state to each event. */
   previous?: boolean | undefined;
 }
 
 /**
- * A condition on one key, or on each key of a range. `is` defaults to "=". A missing key has version and revisions 0,
- * and fails every comparison of its value. The lease "0" stands for none.
+ * A condition on one key or on every key in a range. `is` defaults to "=". For a missing key, the version and revisions
+ * count as 0, and any comparison of the value is false. Use the lease "0" to mean no lease.
  */
 export type Compare = { key: Keys; is?: "=" | "!=" | "<" | ">" | undefined } & (
   | { value: Data }
@@ -110,7 +110,7 @@ export type Operation =
   | { delete: Keys }
   | Transaction;
 
-/** If all comparisons hold, `success` is executed, otherwise `failure`. All of that is one atomic step. */
+/** An atomic step that executes `success` if all comparisons hold, and `failure` otherwise. */
 export interface Transaction {
   compare?: readonly Compare[] | undefined;
   success?: readonly Operation[] | undefined;
@@ -130,7 +130,7 @@ export interface ListResult<T extends Data = string> {
   kvs: KeyValue<T>[];
   /** The number of keys in the range, regardless of the limit. */
   count: number;
-  /** Whether the limit has excluded keys. */
+  /** Whether any keys were left out because of the limit. */
   more: boolean;
 }
 
@@ -141,12 +141,12 @@ export interface DeleteResult {
   deleted: number;
 }
 
-/** The result of a transaction. `succeeded` is true if all comparisons held, so that `success` was executed. */
+/** The result of a transaction. `succeeded` is true if all comparisons held and `success` was executed. */
 export interface TxnResult<T extends Data = string> {
   type: "txn";
   revision: number;
   succeeded: boolean;
-  /** One for each operation of the branch that was executed. */
+  /** One result for each operation in the branch that was executed. */
   responses: OperationResult<T>[];
 }
 
@@ -156,17 +156,17 @@ export type OperationResult<T extends Data = string> =
   | DeleteResult
   | TxnResult<T>;
 
-/** A change of a key. Its revision is `modRevision`. A deletion has an empty value. */
+/** A change to a key. `modRevision` is the revision of the change, and `value` is empty for a deletion. */
 export interface WatchEvent<T extends Data = string> extends KeyValue<T> {
   type: "put" | "delete";
   /**
-   * Whether this is the watch's last event of its revision. A transaction, the deletion of a range and the end of a
-   * lease each change several keys in one revision. So only after such an event is a copy of the keys consistent.
+   * Whether this is the watch's last event for its revision. A transaction, range deletion, or lease expiry can change
+   * several keys in one revision, so a copy of the keys is only consistent after such an event.
    */
   endsRevision: boolean;
   /**
-   * The key and its value before the change. It is set only if the watch has the option `previous`, the key existed,
-   * and that state has not been compacted.
+   * The key and its value before the change. This is only set if the watch uses the `previous` option, the key existed,
+   * and its previous state hasn't been compacted.
    */
   previous?: KeyValue<T>;
 }
@@ -182,7 +182,7 @@ export interface LeaseStatus<T extends Data = string> {
 /** The result of `store.status`. */
 export interface StoreStatus {
   revision: number;
-  /** The revision of the last compaction, or 0. Earlier ones can't be read. */
+  /** The revision of the last compaction, or 0 if there hasn't been one. Earlier revisions can't be read. */
   compactedRevision: number;
   /** The size of the store and its limit, in bytes. */
   size: number;

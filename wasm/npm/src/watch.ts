@@ -5,14 +5,14 @@ import { checkFields, checkInteger, copySpan, encode, toSpan } from "./encode.ts
 import type { Data, Keys, WatchEvent, WatchOptions } from "./types.ts";
 
 /**
- * An async iterator over the changes of the watched keys. It yields each change exactly once, in revision order.
+ * An async iterator over changes to the watched keys. It yields each change exactly once, in revision order.
  *
- * A watch is active before any later call on the store resolves. It ends when you leave the loop, call `return()`,
- * abort its signal, or close the store. Unread events are kept only in the store's history, so a reader that falls
- * behind a compaction gets CompactedError.
+ * The watch is active by the time any later call on the store resolves. It ends when you leave the loop, call
+ * `return()`, abort its signal, or close the store. Because unread events are only kept in the store's history, a
+ * reader that falls behind a compaction gets a CompactedError.
  *
- * A watch ends only between revisions: once it has yielded one event of a revision, it also yields the others, unless
- * you leave the loop. To resume, watch from `modRevision + 1` of the last event that has `endsRevision`.
+ * Unless you leave the loop, a watch never ends partway through a revision: once it has yielded one of a revision's
+ * events, it yields the rest too. To resume, watch from `modRevision + 1` of the last event marked `endsRevision`.
  */
 export class Watch<T extends Data = string> implements AsyncIterableIterator<WatchEvent<T>> {
   readonly #subscription: Subscription;
@@ -69,7 +69,7 @@ export class Watch<T extends Data = string> implements AsyncIterableIterator<Wat
     return { done: true, value: undefined };
   }
 
-  /** Ends the watch, and discards its unread events, except the rest of a revision that the reader has begun. */
+  /** Ends the watch and discards its unread events, except for the rest of a partially read revision. */
   async return(): Promise<IteratorResult<WatchEvent<T>, undefined>> {
     this.#cancel(undefined);
     return { done: true, value: undefined };

@@ -101,7 +101,7 @@ test.for([10_000, Infinity])(
     await full.close();
 
     const reopened = await open({}, `full-${history}`);
-    await expect(reopened.put("k", value)).rejects.toThrow("open it with history: 0");
+    await expect(reopened.put("k", value)).rejects.toThrow("open the store with history: 0");
     expect((await reopened.status()).compactedRevision).toBe(0);
     await reopened.close();
 

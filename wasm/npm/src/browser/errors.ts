@@ -14,14 +14,14 @@ export class DestroyedError extends UnavailableError {}
 
 /** Vite 7's development server and esbuild move the package's code away from the module and the worker. */
 export const BUNDLER_ADVICE =
-  'with Vite 7, set optimizeDeps: { exclude: ["castaway"] }; with esbuild, pass the options wasm and worker';
+  'with Vite 7, set optimizeDeps: { exclude: ["castaway"] }; with esbuild, pass the wasm and worker options';
 
 const ADVICE = "open() without a name keeps a store in memory";
 
 /** Throws NoStorageError unless the browser has the APIs that a named store needs. */
 export function checkStorage(): void {
   if (globalThis.isSecureContext === false) {
-    throw new NoStorageError(`browsers store files only for pages on https or localhost; ${ADVICE}`);
+    throw new NoStorageError(`browsers only store files for pages on https or localhost; ${ADVICE}`);
   }
   if (!globalThis.navigator?.locks || !navigator.storage?.getDirectory) {
     throw new NoStorageError(`this browser lacks Web Locks or the origin private file system; ${ADVICE}`);
@@ -35,7 +35,7 @@ export function startWorker(create: () => Worker): Worker {
   } catch (cause) {
     throw new NoStorageError(
       `the store's worker can't be started (${cause}): open the store in a page or a dedicated worker, ` +
-        `and serve the package from the page's origin or pass the option worker; ${ADVICE}`,
+        `and serve the package from the page's origin or pass the worker option; ${ADVICE}`,
       { cause },
     );
   }
@@ -60,14 +60,14 @@ export function mayLackSpace(error: unknown): boolean {
 
 export function storageFull(cause: unknown): NoSpaceError {
   return new NoSpaceError(
-    `the origin's quota or the disk is full: free some space, and open again; ${MIN_BROWSER_SPACE} (${cause})`,
+    `the origin's quota or the disk is full: free some space and open the store again; ${MIN_BROWSER_SPACE} (${cause})`,
   );
 }
 
 /** Returns the error for a browser that has the storage APIs, but refuses to let the page use them. */
 export function storageDenied(cause: unknown): NoStorageError {
   return new NoStorageError(
-    `the browser denies this page its storage, as some do in private windows or if site data is blocked (${cause}); ` +
+    `the browser denied access to storage, as some do in private windows or if site data is blocked (${cause}); ` +
       ADVICE,
     { cause },
   );

@@ -11,9 +11,9 @@ import { destroyShared, SharedConnection } from "./shared.ts";
 export * from "../api.ts";
 export { NoStorageError } from "./errors.ts";
 
-/** The options of `open` in a browser. Set `wasm` and `worker` only if your bundler or security policy needs them. */
+/** Options for `open` in a browser. Only set `wasm` and `worker` if your bundler or security policy needs them. */
 export interface BrowserOptions extends OpenOptions {
-  /** The URL of the package's file `castaway/node.wasm`, or that module compiled. */
+  /** The URL of the package's `castaway/node.wasm` file, or the compiled module. */
   wasm?: string | URL | WebAssembly.Module | undefined;
   /** Starts a worker that runs `castaway/worker`. */
   worker?: (() => Worker) | undefined;
@@ -32,10 +32,10 @@ function defaultWasm(): URL {
 }
 
 /**
- * Opens a store in the origin's private file system, and creates it if necessary. All tabs that use the same name
- * share it. Without a name, the store is in the memory of this page.
+ * Opens a store in the origin private file system, creating it if necessary. All tabs that use the same name share the
+ * store. Without a name, the store is kept in this page's memory.
  *
- * It throws NoStorageError, NoSpaceError, DamagedError or UnavailableError.
+ * It can throw NoStorageError, NoSpaceError, DamagedError, or UnavailableError.
  */
 export async function open(name?: string, options: BrowserOptions = {}): Promise<Store> {
   checkFields("options", options, [...OPEN_OPTIONS, "wasm", "worker"]);
@@ -55,7 +55,7 @@ export async function open(name?: string, options: BrowserOptions = {}): Promise
   );
 }
 
-/** Deletes a store, if it exists. Wherever it is open, calls and watches fail with UnavailableError. */
+/** Deletes a store if it exists. In any tab that has it open, calls and watches fail with UnavailableError. */
 export async function destroy(name: string): Promise<void> {
   checkName("destroy", name);
   await destroyShared(name);
@@ -63,6 +63,6 @@ export async function destroy(name: string): Promise<void> {
 
 function checkName(caller: string, name: unknown): void {
   if (typeof name !== "string" || name === "" || name.length > 100 || !name.isWellFormed()) {
-    throw invalidArgument(caller, "the name of a store, of 1 to 100 characters", name);
+    throw invalidArgument(caller, "a store name of 1 to 100 characters", name);
   }
 }

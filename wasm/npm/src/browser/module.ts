@@ -19,14 +19,14 @@ export function loadModule(url: string | URL): Promise<WebAssembly.Module> {
 }
 
 async function download(url: string): Promise<WebAssembly.Module> {
-  const advice = `serve the package's file modules/node.wasm there, or pass its URL as the option wasm; ${BUNDLER_ADVICE}`;
+  const advice = `serve the package's modules/node.wasm there or pass its URL in the wasm option; ${BUNDLER_ADVICE}`;
   const response = await fetch(url);
   if (!response.ok) throw new Error(`the server responded with status ${response.status}; ${advice}`);
   if (response.headers.get("content-type") === "application/wasm")
     return WebAssembly.compileStreaming(response);
   const bytes = await response.arrayBuffer();
   if (new TextDecoder().decode(bytes.slice(0, 256)).trimStart().startsWith("<")) {
-    throw new Error(`the server sent HTML, probably its page for unknown paths; ${advice}`);
+    throw new Error(`the server sent HTML, probably its fallback page for unknown paths; ${advice}`);
   }
   return WebAssembly.compile(bytes);
 }

@@ -46,11 +46,11 @@ const LASTING_CALLS: unknown[] = [
 ];
 
 const OWNER_GONE = "the tab that owned the store has gone";
-const CLEARED = "the store is gone, because the site's data was cleared: open it again for an empty one";
+const CLEARED = "the store was deleted when the site's data was cleared: open it again to get an empty one";
 
 function stalled(): UnavailableError {
   return new UnavailableError(
-    `the tab that owns the store has not responded for ${STALL_SECONDS} seconds: if it is paused or hangs, close it`,
+    `the tab that owns the store has not responded for ${STALL_SECONDS} seconds: if it is paused or frozen, close it`,
   );
 }
 

@@ -18,19 +18,20 @@ import { realNow } from "./time.ts";
 
 export * from "../api.ts";
 
-/** The options of `open` in Node. Set `wasm` only if you bundle the package. */
+/** Options for `open` in Node. You only need `wasm` if you bundle the package. */
 export interface NodeOpenOptions extends OpenOptions {
-  /** The path or `file:` URL of the package's file `castaway/node.wasm`, or that module compiled. */
+  /** The path or `file:` URL of the package's `castaway/node.wasm` file, or the compiled module. */
   // Node's type declarations have no WebAssembly.Module.
   wasm?: string | URL | object | undefined;
 }
 
 /**
- * Opens a store. In Node, `name` is a directory, which is created if necessary; `castaway serve` can open it too. In a
- * browser, it names a store in the origin's private file system, which all tabs share. Without a name, the store is
- * in memory. All calls for one directory or name share the store, and must have the same options.
+ * Opens a store. In Node, `name` is a directory, which is created if necessary and can also be opened by `castaway
+ * serve`. In a browser, it names a store in the origin private file system, shared by all tabs. Without a name, the
+ * store is kept in memory. All calls for the same directory or name share one store and must pass the same options.
  *
- * It throws LockedError if the directory is open in another thread or process, DamagedError, or UnavailableError.
+ * It throws LockedError if the directory is open in another thread or process, and it can also throw DamagedError or
+ * UnavailableError.
  */
 export async function open(name?: string, options: NodeOpenOptions = {}): Promise<Store> {
   if (name !== undefined && (typeof name !== "string" || name === "")) {
@@ -67,7 +68,7 @@ async function loadModule(wasm: NodeOpenOptions["wasm"]): Promise<WebAssembly.Mo
   } catch (cause) {
     compiled = undefined;
     const advice =
-      'if you bundle, keep "castaway" external (--external:castaway), or pass that file as the option wasm';
+      'if you bundle, keep "castaway" external (--external:castaway), or pass that file in the wasm option';
     throw new UnavailableError(`the package's node.wasm can't be loaded; ${advice}: ${cause}`, { cause });
   }
 }

@@ -55,7 +55,7 @@ export class Engine {
     compiled ??= readFile(new URL("../../modules/etcd.wasm.gz", import.meta.url))
       .catch((cause) => {
         const advice = 'if you bundle, keep "castaway" external; in a checkout, `make npm` builds it';
-        throw new Error(`castaway/test: can't read its module; ${advice}`, { cause });
+        throw new Error(`castaway/test: can't read its WebAssembly module; ${advice}`, { cause });
       })
       .then((bytes) => promisify(gunzip)(bytes, { chunkSize: 1 << 20 }))
       .then((bytes) => WebAssembly.compile(new Uint8Array(bytes)));

@@ -27,8 +27,8 @@ export class Escapes {
       /(?<=^ +)at (?!.*(node:|(escapes|virtual-timers)\.c?[jt]s:)).*:\d+:\d+\)?$/gm,
     );
     this.realTimer =
-      `\nThe program has set a real timer${frames ? ` ${frames[0]}` : ""}, and virtual time does not wait for that.\n` +
-      "Was the timer function saved before run? Call the global one, or load castaway/test first " +
+      `\nThe program has set a real timer${frames ? ` ${frames[0]}` : ""}, which virtual time does not wait for.\n` +
+      "Was the timer function saved before calling run? Use the global one, or load castaway/test first " +
       "(in Jest: --setupFiles castaway/test).";
   }
 
@@ -36,8 +36,8 @@ export class Escapes {
     const [host] = IN_PROCESS_HOST.exec(`${hostname}`) ?? [];
     if (!host) return;
     this.bypass ??= new Error(
-      `castaway/test: a client looked up ${host} in DNS, but can reach it only through the grpcOptions of ` +
-        "options(). etcd3 ignores those if it has the option auth: omit that, or use startCluster({ port: 0 })",
+      `castaway/test: a client looked up ${host} in DNS, but it's only reachable through the grpcOptions from ` +
+        "options(). etcd3 ignores those when its auth option is set, so omit auth or use startCluster({ port: 0 })",
     );
   }
 

@@ -9,23 +9,26 @@ export type { Report } from "./protocol.ts";
 export { type Outcome, type RunOptions, type RunResult, run, SeedError } from "./run.ts";
 export type { ClientOptions, Cluster, Server } from "./server.ts";
 
-/** The options of startNode. */
+/** Options for `startNode`. */
 export interface NodeOptions {
-  /** Also serves gRPC and HTTP on this port of 127.0.0.1; 0 picks a free one. Further members get the next ports. */
+  /**
+   * Also serves gRPC and HTTP on this port of 127.0.0.1, or on a free port if it is 0. Additional members use the
+   * following ports.
+   */
   port?: number;
 }
 
-/** The options of startCluster. */
+/** Options for `startCluster`. */
 export interface ClusterOptions extends NodeOptions, FaultOptions {
-  /** Determines the cluster's delays, and its random faults. The default is 0. */
+  /** Determines the cluster's delays and random faults. The default is 0. */
   seed?: number;
 }
 
 /**
- * Starts a single etcd-compatible node in memory, without faults. Connect with `new Etcd3(node.options())`.
+ * Starts a single in-memory, etcd-compatible node without faults. Connect to it with `new Etcd3(node.options())`.
  *
- * The node uses the global timers as they are at this call, so install fake timers first. With fake timers, the node
- * responds without any time passing, and leases expire when the test advances the clock.
+ * The node captures the global timers when you call this function, so install any fake timers first. With fake timers,
+ * it responds without any time passing, and leases expire when the test advances the clock.
  */
 export async function startNode(options: NodeOptions = {}): Promise<Server> {
   checkKeys(options, ["port"]);
@@ -34,8 +37,8 @@ export async function startNode(options: NodeOptions = {}): Promise<Server> {
 }
 
 /**
- * Starts a simulated cluster with etcd's timeouts, and resolves when the cluster has a leader. By default, there are no
- * random faults: inject your own with `cluster.do`. The cluster uses the global timers as they are at this call, so
+ * Starts a simulated cluster with etcd's timeouts and resolves once it has a leader. Random faults are off by default,
+ * but you can inject your own with `cluster.do`. The cluster captures the global timers when you call this function, so
  * install any fake timers first.
  */
 export async function startCluster(options: ClusterOptions = {}): Promise<Cluster> {

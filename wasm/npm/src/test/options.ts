@@ -1,19 +1,17 @@
 import type { ClusterConfig } from "./protocol.ts";
 
-/** The options of a simulated cluster. */
+/** Options for a simulated cluster. */
 export interface FaultOptions {
   /** The number of members, from 1 to 9. The default is 3. */
   members?: number;
   /**
-   * Whether to inject random faults, until `waitForFaults` or `endFaults` ends them. The seed determines the faults.
-   * The default is true for `run`, and false for `startCluster`.
+   * Whether to inject random faults, which are determined by the seed and continue until `waitForFaults` or `endFaults`
+   * ends them. The default is true for `run` and false for `startCluster`.
    */
   randomFaults?: boolean;
-  /** Turns off kinds of random faults that your program does not have to survive, such as "compaction". */
+  /** Turns off fault kinds that your program doesn't have to survive, such as "compaction". */
   without?: string[];
-  /**
-   * Turns on kinds of faults that are off by default: "key-deletion", "restore", "wipe", "replacement" or "overload".
-   */
+  /** Turns on fault kinds that are off by default: "key-deletion", "restore", "wipe", "replacement", or "overload". */
   with?: string[];
 }
 
@@ -51,8 +49,7 @@ export function clusterConfig(
 ): ClusterConfig {
   const kinds = { with: further, without };
   for (const [name, list] of Object.entries(kinds)) {
-    if (!Array.isArray(list))
-      throw new TypeError(`castaway/test: ${name}: expected an array of kinds of faults`);
+    if (!Array.isArray(list)) throw new TypeError(`castaway/test: ${name}: expected an array of fault kinds`);
   }
   return { members: checkInteger("members", members, 1, 9), seed, faults: Boolean(randomFaults), ...kinds };
 }

@@ -22,8 +22,8 @@ export function saveReport({ seed, page }: Failure, { scenario, hash }: Report):
     writeFileSync(reportFile, page);
     writeFileSync(scenarioFile, scenario);
 
-    const replay = `To replay only the cluster, with the hash ${hash}: castaway run ${shellQuote(scenarioFile)}`;
-    return { text: `To see it: ${reportFile}\n${replay}`, reportFile, scenarioFile };
+    const replay = `To replay only the cluster (hash ${hash}): castaway run ${shellQuote(scenarioFile)}`;
+    return { text: `HTML report: ${reportFile}\n${replay}`, reportFile, scenarioFile };
   } catch (error) {
     return { text: `The report can't be saved: ${error}` };
   }

@@ -11,42 +11,42 @@ import { saveReport, titleOfTest } from "./report.ts";
 import { Cluster } from "./server.ts";
 import { VirtualTime } from "./virtual-time.ts";
 
-/** The options of run. Random faults are on by default. */
+/** Options for `run`. Random faults are on by default. */
 export interface RunOptions extends FaultOptions {
   /**
    * The number of seeds to test, starting at 0. The default is 20. The environment variables CASTAWAY_SEEDS,
-   * CASTAWAY_FIRST_SEED, CASTAWAY_SHARD and CASTAWAY_FOR take precedence.
+   * CASTAWAY_FIRST_SEED, CASTAWAY_SHARD, and CASTAWAY_FOR take precedence.
    */
   seeds?: number;
   /** Tests only this seed. CASTAWAY_SEED takes precedence. */
   seed?: number;
   /**
-   * How long the test may take for one seed before it is reported as hung, in milliseconds of virtual time. The default
-   * is two hours, or 15 minutes once the test has made more than 10,000 calls.
+   * How long a single run can take before it is reported as hung, in milliseconds of virtual time. The default is two
+   * hours, or 15 minutes once the test has made more than 10,000 calls.
    */
   timeout?: number;
   /**
-   * Aborts the run, and restores the real timers and other globals. Pass your test runner's signal, so that a test that
-   * times out does not affect the next one.
+   * Stops testing and restores the real timers and other globals. Pass your test runner's signal so that a test that
+   * times out doesn't affect the next one.
    */
   signal?: AbortSignal;
 }
 
-/** What run has tested. */
+/** Describes what `run` tested. */
 export interface RunResult {
-  /** A text for the test's log that summarizes what was tested, followed by any warnings. */
+  /** A summary of what was tested, followed by any warnings, for you to print in the test's log. */
   summary: string;
-  /** Maps each seed that passed to a hash of its run. A deterministic test gets the same hashes each time. */
+  /** Maps each passing seed to a hash of its run. A deterministic test produces the same hashes every time. */
   hashes: Map<number, string>;
 }
 
 /**
- * How a seed failed: the test threw an error ("failed"), the test did not end in time ("hung"), or Castaway itself has
+ * How a run failed: the test threw an error ("failed"), the test didn't finish in time ("hung"), or Castaway itself has
  * a bug ("bug").
  */
 export type Outcome = "failed" | "hung" | "bug";
 
-/** The error with which `run` rejects if a seed fails. Its `cause` is the error that the test threw. */
+/** The error that `run` rejects with when a run fails. Its `cause` is the error that the test threw. */
 export class SeedError extends Error {
   override name = "SeedError";
 
@@ -56,7 +56,7 @@ export class SeedError extends Error {
     cause: unknown,
     readonly seed: number,
     readonly outcome: Outcome,
-    /** The path of a file that `castaway run` can replay. It is undefined if the file could not be saved. */
+    /** The path of a file that `castaway run` can replay, or undefined if the file couldn't be saved. */
     readonly scenarioFile?: string,
     /**
      * The path of the HTML report, which is next to the scenario file. Both are in a new directory inside
@@ -85,27 +85,29 @@ const withinSeed = new AsyncLocalStorage<VirtualTime>();
 
 /**
  * Tests a program under random faults. For each seed, `run` starts a new cluster, calls `test`, and then checks the
- * cluster. A seed is a number that determines all faults and delays, so that you can repeat a run that failed.
+ * cluster. The seed is a number that determines every fault and delay, which lets you reproduce a failed run.
  *
- * `run` rejects with a SeedError for the first seed that fails, and names the few faults that suffice to cause the
- * failure. It also rejects if no seed tested anything. A seed tests nothing if the test sends no request, ends before
- * the first fault, or asks for a fault that never happens. For a test without faults, pass `{ randomFaults: false }`.
+ * On the first failure, `run` rejects with a SeedError listing the few faults that are enough to cause it. It also
+ * rejects if none of the runs tested anything. A run doesn't count if the test sends no requests, ends before the first
+ * fault, or requests a fault that never happens. To test without faults, pass `{ randomFaults: false }`.
  *
- * The faults crash the program itself only if it runs in `cluster.process`.
+ * Faults only crash the program itself if it runs in `cluster.process`.
  *
- * The test runs in virtual time: a simulated clock jumps to the next timer, so waiting costs no real time. While a seed
- * runs, the global timers, Date, performance.now and Math.random are replaced. This has some consequences:
+ * The test runs in virtual time: a simulated clock jumps to the next timer, so waiting takes no real time. To achieve
+ * this, `run` replaces the global timers, Date, performance.now, and Math.random during each run, which has some
+ * consequences:
  *
- *   - Timers never fire after `test` has ended, so you don't have to close clients. But await every request, or the
- *     assertions that follow it never run.
- *   - Virtual time does not wait for real I/O.
- *   - `process.uptime()` and `Intl` keep the real clock, and `node:crypto` is not seeded.
- *   - An aborted timer of `node:timers/promises` rejects with the signal's reason instead of an AbortError.
- *   - An endless loop that waits for no timer or request can't be interrupted, unless it polls Date.now or
+ *   - Timers never fire after `test` has ended, so you don't have to close clients. You do have to await every request,
+ *     or the assertions that follow it will never run.
+ *   - Virtual time doesn't wait for real I/O.
+ *   - `process.uptime()` and `Intl` still use the real clock, and `node:crypto` isn't seeded.
+ *   - An aborted timer from `node:timers/promises` rejects with the signal's reason instead of an AbortError.
+ *   - An endless loop that never waits for a timer or request can't be interrupted unless it polls Date.now or
  *     performance.now.
  */
 export function run(test: Test, options: RunOptions = {}): Promise<RunResult> {
-  if (withinSeed.getStore()) return Promise.reject(new Error("castaway/test: run is called within a seed"));
+  if (withinSeed.getStore())
+    return Promise.reject(new Error("castaway/test: run can't be nested in another run"));
   const copy = copyOptions(options);
   const title = titleOfTest(run, test);
   const result = previousRun.then(() => runSeeds(test, title, copy));
@@ -115,7 +117,7 @@ export function run(test: Test, options: RunOptions = {}): Promise<RunResult> {
 
 async function runSeeds(test: Test, title: string, options: RunOptions): Promise<RunResult> {
   if (typeof test !== "function")
-    throw new TypeError("castaway/test: run: expected a function, and then the options");
+    throw new TypeError("castaway/test: run: expected a function followed by the options");
   checkKeys(options, ["seeds", "seed", "members", "randomFaults", "with", "without", "timeout", "signal"]);
   const seed = integerInEnvironment("CASTAWAY_SEED") ?? options.seed;
   const first = { seed: checkInteger("seed", seed ?? 0, 0), only: process.env.CASTAWAY_FAULTS ?? "" };
@@ -242,7 +244,7 @@ async function runSeed(
     const run = { report: await time.finish(cluster.report()), hasProcess: processes.isUsed };
     if (!hasEnded) {
       const seconds = timeout ? timeout / 1000 : Math.round(time.now() / 1000);
-      const text = `the test did not end within ${seconds} s of virtual time (the option timeout).`;
+      const text = `the test did not end within ${seconds} s of virtual time (see the timeout option).`;
       const hint = processes.isUsed ? "\nIf a process runs forever, don't await cluster.process." : "";
       const details = `Calls in flight: ${calls || "none"}${escapes.realTimer}${hint}`;
       return { ...run, failure: { outcome: "hung", text: `${text}\n${details}` } };
@@ -298,7 +300,7 @@ function identify({ outcome, error }: NonNullable<SeedRun["failure"]>): string {
 
 function describeFailure(text: string, smallest: Failure, { report, failure }: SeedRun): SeedError {
   const saved = saveReport(smallest, report);
-  const message = `${text}${saved.text}\nTo repeat it: ${smallest.command}`;
+  const message = `${text}${saved.text}\nTo reproduce: ${smallest.command}`;
   const outcome = smallest.isBug || !failure ? "bug" : failure.outcome;
   return new SeedError(message, failure?.error, smallest.seed, outcome, saved.scenarioFile, saved.reportFile);
 }

@@ -5,7 +5,7 @@ import type { Engine } from "./engine.ts";
 import { currentInstance, type Processes, RELIABLE } from "./process.ts";
 import type { ClusterConfig, Report } from "./protocol.ts";
 
-/** Options for `new Etcd3(…)`. Other clients on grpc-js take `grpcOptions` as their channel options. */
+/** Options for `new Etcd3(…)`. Other clients built on grpc-js can use `grpcOptions` as their channel options. */
 export interface ClientOptions {
   hosts: string[];
   grpcOptions: {
@@ -20,7 +20,7 @@ const IN_PROCESS_ADDRESS = /^s([1-9]\d?)\.castaway\.invalid:2379$/;
 
 /** An etcd-compatible server inside the test's process. `startNode` returns one, and Cluster extends it. */
 export class Server {
-  /** The URL of each member. Without the option `port`, only the clients of `options()` can reach them. */
+  /** The URL of each member. Without the `port` option, only clients created from `options()` can reach them. */
   readonly endpoints: string[] = [];
   /** The names that `options()` has given out. */
   protected readonly clients: string[] = [];
@@ -54,9 +54,9 @@ export class Server {
   }
 
   /**
-   * Returns the options for a new client, as in `new Etcd3(server.options())`. The client reaches the members without a
-   * socket. Reports and `cluster.do` call the clients c1, c2 and so on. Each call of `options`, and each connection to
-   * a port, takes the next name.
+   * Returns the options for a new client, as in `new Etcd3(server.options())`. The client connects to the members
+   * without using a socket. In reports and `cluster.do`, clients are named c1, c2, and so on, with each call to
+   * `options` and each connection to a port taking the next name.
    *
    * The options add a gRPC keep-alive, which pings the member after ten idle seconds to detect a dead connection. To
    * test your program's own keep-alive settings, take only `channelFactoryOverride` from `grpcOptions`.
@@ -113,8 +113,8 @@ export class Server {
   }
 
   /**
-   * Stops the server, and discards its data. Clients' calls then fail with gRPC's code UNAVAILABLE. You can await
-   * `close` without advancing fake timers.
+   * Stops the server and discards its data, after which clients' calls fail with the gRPC code UNAVAILABLE. You can
+   * await `close` without advancing fake timers.
    */
   async close(): Promise<void> {
     this.engine.close();
@@ -125,7 +125,7 @@ export class Server {
   }
 }
 
-/** A simulated cluster. Its requests and methods take time, so fake timers must advance while they are awaited. */
+/** A simulated cluster. Its requests and methods take time, so any fake timers must advance while you await them. */
 export class Cluster extends Server {
   /** @internal Counts the calls of `eventually` that haven't settled. */
   numPendingChecks = 0;
@@ -133,7 +133,7 @@ export class Cluster extends Server {
   /** @internal */
   constructor(
     engine: Engine,
-    /** Determines the cluster's delays, and its random faults. */
+    /** Determines the cluster's delays and random faults. */
     readonly seed: number,
     processes?: Processes,
   ) {
@@ -144,13 +144,13 @@ export class Cluster extends Server {
    * Runs `main` as a simulated process that can crash and restart. `main` receives the options for a new client. This
    * method only works inside `run`.
    *
-   * The fault "program-crash" can crash the process at any request or watch event. From then on, the instance's timers
+   * The "program-crash" fault can crash the process at any request or watch event. From then on, the instance's timers
    * don't fire and its clients neither send nor receive anything, so not even a `finally` block runs. `main` is then
    * called again, either before or after the old leases have expired.
    *
    * The promise resolves when an instance of `main` first returns. As in Node, the process lives on in its timers and
    * watches, so it can still crash if it keeps using etcd. If `main` throws, the process ends without a restart and the
-   * promise rejects. If the promise has already resolved, the error fails the seed.
+   * promise rejects. If the promise has already resolved, the error fails the run.
    *
    * A crash doesn't reset memory, so create the program's state and clients inside `main`. The test can still wake a
    * crashed instance through a shared promise or event emitter, although that instance's clients stay cut off.
@@ -166,14 +166,14 @@ export class Cluster extends Server {
   }
 
   /**
-   * Executes an action of the scenario language, now or when an event occurs. It rejects if the action is invalid.
-   * One that is impossible at the moment is skipped, with a warning at the end. If a fault is skipped each time, or
-   * its event never occurs, the run counts as untested. For example:
+   * Executes a scenario action, either now or when an event occurs, and rejects if the action is invalid. An action
+   * that's impossible at that moment is skipped, with a warning at the end. If a fault is always skipped or its event
+   * never occurs, the run counts as untested. Here are some example actions:
    *
    *     isolate leader                          partition the leader from the others
    *     heal                                    end all partitions
-   *     crash S2                                cut the power of a member, until restart
-   *     partition client c1                     let no data pass between a client and the members
+   *     crash S2                                cut a member's power until it is restarted
+   *     partition client c1                     block all data between a client and the members
    *     disconnect c1                           close a client's connections
    *     compact                                 compact the store up to the current revision
    *     when op-arrived of txn drop response    the next transaction takes effect, but its client gets an error
@@ -183,7 +183,7 @@ export class Cluster extends Server {
   }
 
   /**
-   * Revokes a lease, as if it had not been kept alive. It does nothing if the lease does not exist, and rejects if the
+   * Revokes a lease as if it hadn't been kept alive, or does nothing if the lease doesn't exist. It rejects if the
    * cluster stays unavailable for about ten seconds.
    */
   async expireLease(id: string | bigint): Promise<void> {
@@ -191,26 +191,26 @@ export class Cluster extends Server {
   }
 
   /**
-   * Returns the options for a client that random faults do not affect. Use that client to set up a test and to check
-   * the results. Each of its requests waits until the cluster has a quorum, and then takes effect exactly once.
+   * Returns the options for a client that random faults don't affect, which is useful for setting up a test and
+   * checking the results. Each of its requests waits until the cluster has a quorum and then takes effect exactly once.
    */
   reliableOptions(): ClientOptions {
     return this.optionsFor(RELIABLE);
   }
 
   /**
-   * Waits until one minute after the first request, and then ends the random faults. The wait is longer if an outage is
-   * in progress that is meant to outlast a long lease. A permanent fault, such as "silent-member", stays in effect,
-   * because a correct program recovers in spite of it.
+   * Waits until one minute after the first request, then ends the random faults. It waits longer if an outage that is
+   * meant to outlast a long lease is still in progress. Permanent faults such as "silent-member" stay in effect,
+   * because a correct program should recover in spite of them.
    */
   async waitForFaults(): Promise<void> {
     await this.engine.execute({ op: "waitForFaults" });
   }
 
   /**
-   * Checks that the program recovers from the faults. It calls `waitForFaults`, and then calls `check` every 100 ms
-   * until it passes. A call fails if it throws, returns `false`, or takes ten seconds. If `check` still fails after
-   * `limit` milliseconds, the promise rejects with the last error.
+   * Checks that the program recovers from the faults. After calling `waitForFaults`, it calls `check` every 100 ms
+   * until the check passes. An attempt fails if it throws, returns `false`, or takes ten seconds. If `check` is still
+   * failing after `limit` milliseconds, the promise rejects with the last error.
    */
   async eventually(limit: number, check: () => unknown): Promise<void> {
     this.numPendingChecks++;
@@ -222,14 +222,14 @@ export class Cluster extends Server {
     }
   }
 
-  /** Ends all faults now, including permanent ones. The cluster and its clients may need a few seconds to recover. */
+  /** Ends all faults now, including permanent ones. The cluster and clients might need a few seconds to recover. */
   async endFaults(): Promise<void> {
     await this.engine.execute({ op: "endFaults" });
   }
 
   /**
-   * Checks the run so far, and returns a report on it. It rejects if no client sent a request, or if a fault passed to
-   * `do` never happened. It also rejects if the cluster violated one of etcd's guarantees, which is a bug in Castaway.
+   * Checks the run so far and returns a report. It rejects if no client has sent a request or if a fault passed to `do`
+   * never happened. It also rejects if the cluster violated one of etcd's guarantees, which would be a bug in Castaway.
    * You can await `check` without advancing fake timers.
    */
   async check(): Promise<Report> {

@@ -53,7 +53,7 @@ export class VirtualTimers {
     }
     if ("clock" in setTimeout || "isFake" in Date) {
       throw new Error(
-        "castaway/test: run has fake timers of its own: call useRealTimers first, or use startCluster",
+        "castaway/test: run installs its own fake timers: call useRealTimers first, or use startCluster",
       );
     }
 

@@ -672,7 +672,7 @@ test.runIf(!isFirefox)("if the quota is too small, the error names one that is e
       errorOf(castaway.open("small").then((db) => db.put("k", "v").finally(() => db.close()))),
     );
   };
-  expect(await putWithQuota(1)).toMatch(/^NoSpaceError.*open again.*15 MiB/);
+  expect(await putWithQuota(1)).toMatch(/^NoSpaceError.*open the store again.*15 MiB/);
   expect(await putWithQuota(12 << 20)).toMatch(/^NoSpaceError.*15 MiB/);
   await page.evaluate(() => castaway.destroy("small"));
   expect(await putWithQuota(15 << 20)).toBe("no error");

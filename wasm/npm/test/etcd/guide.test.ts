@@ -50,7 +50,7 @@ test("the wrong programs fail as shown, castaway run replays that, and all other
   const shown = `${blocks("text")[0]}`;
   const seed = `${shown.match(/CASTAWAY_SEED=(\d+)/)?.[1]}`;
   const [printed = ""] = vitest({}, "counter.test.js");
-  const [, hash, file = ""] = printed.match(/with the hash (\w+): castaway run (.*)/) ?? [];
+  const [, hash, file = ""] = printed.match(/\(hash (\w+)\): castaway run (.*)/) ?? [];
   const message = printed.slice(0, printed.indexOf("\n    at "));
   expect(`${message.replaceAll(dirname(file), "/tmp/castaway-Xq3vTb")}\n`).toBe(shown);
 

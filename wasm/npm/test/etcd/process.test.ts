@@ -296,7 +296,7 @@ test("each failure gets its own HTML report in the chosen directory, in which th
 
   const { message, reportFile = "", scenarioFile = "" } = await failure(putMarkup, once);
   expect([reportFile, scenarioFile].map((file) => dirname(dirname(file)))).toEqual([chosen, chosen]);
-  expect(message).toContain(`To see it: ${reportFile}\n`);
+  expect(message).toContain(`HTML report: ${reportFile}\n`);
   expect(message).toContain(`castaway run '${scenarioFile.replace("'", "'\\''")}'\n`);
   const page = readFileSync(reportFile, "utf8");
   expect(page).toContain("<h1>process.test.ts: putMarkup</h1>");
@@ -307,6 +307,6 @@ test("each failure gets its own HTML report in the chosen directory, in which th
   writeFileSync(join(directory, "file"), "");
   vi.stubEnv("CASTAWAY_REPORT_DIR", join(directory, "file"));
   const unsaved = await failure(putMarkup, once);
-  expect(unsaved.message).toMatch(/Error: <script>.*can't be saved: .*\nTo repeat it/s);
+  expect(unsaved.message).toMatch(/Error: <script>.*can't be saved: .*\nTo reproduce/s);
   expect(unsaved.reportFile).toBe(undefined);
 });

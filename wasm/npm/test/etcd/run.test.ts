@@ -400,7 +400,7 @@ test("a failure mentions a real timer, if the program has set one", async () => 
 test("a client that bypasses the channel gets an explanation", async () => {
   const auth = { username: "a", password: "b" };
   const program = (cluster: Cluster) => new Etcd3({ ...cluster.options(), auth }).get("a");
-  await expect(run(program, once)).rejects.toThrow(/^castaway.test: a client looked up .* the option auth/);
+  await expect(run(program, once)).rejects.toThrow(/^castaway.test: a client looked up .* its auth option/);
 });
 
 test("a seed is not blamed for a lookup by the client of an earlier one", async () => {
@@ -439,7 +439,7 @@ test("a signal stops it", async () => {
 test("it rejects mistakes", async () => {
   await expect(run(() => {}, { seeds: 0 })).rejects.toThrow("seeds: expected an integer of at least 1");
   await expect(run(() => {}, { without: ["fire"] })).rejects.toThrow('there is no kind of fault "fire"');
-  await expect(run(() => run(() => {}), once)).rejects.toThrow("within a seed");
+  await expect(run(() => run(() => {}), once)).rejects.toThrow("can't be nested");
   vi.useFakeTimers();
   await expect(run(() => {})).rejects.toThrow("call useRealTimers first");
   vi.useRealTimers();

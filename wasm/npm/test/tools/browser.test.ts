@@ -82,7 +82,7 @@ test.for(["iife", "esm"])("esbuild names the options that it needs: %s", async (
     newProject(tools.esbuild),
     `esbuild main.js --bundle --outdir=dist --format=${format}`,
   );
-  await expectAdvice(page, "with esbuild, pass the options wasm and worker");
+  await expectAdvice(page, "with esbuild, pass the wasm and worker options");
 });
 
 test("esbuild works as in the guide", async () => {
