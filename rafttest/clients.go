@@ -298,7 +298,7 @@ func (c *cluster) checkHistory() *trace.Finding {
 	}
 
 	if !clients.IsDecided(c.history) {
-		c.undecided = "the history is too complex to check its linearizability."
+		c.undecided = "the history is too complex to check for linearizability."
 	}
 	return nil
 }

@@ -138,10 +138,10 @@ func newCluster(start Start, seed uint64, plan faults.Plan) *cluster {
 				c.snapshotEvery, c.snapshotEvery+2)
 		case faults.StopLeader:
 			c.stopLeader = true
-			text = "an acting leader, if any, is stopped when the other faults end"
+			text = "the current leader, if any, is stopped when the other faults end"
 		case faults.ReplayStale:
 			c.replayStale = true
-			text = "old requests arrive again after each restart, and after all other faults"
+			text = "old requests are redelivered after each restart and after all other faults"
 		default:
 			c.network.plannedFaults = append(c.network.plannedFaults, f)
 			continue
@@ -238,8 +238,8 @@ func (c *cluster) finish(f *trace.Finding) {
 	c.finished = true
 	// The loop may be a long computation, which would have ended at its real speed.
 	if f != nil && f.Property.IsLiveness() && c.isLate(time.Duration(c.lastPoll.Load())) {
-		c.undecided = fmt.Sprintf("%v. But it slowed down a loop that does not wait, at %s. "+
-			"Let that loop sleep or wait, and test again.", f.Last(), c.polling.Lines()[0])
+		c.undecided = fmt.Sprintf("%v. That might be because the test slowed down a busy loop at %s. "+
+			"Make that loop sleep or wait, then test again.", f.Last(), c.polling.Lines()[0])
 		return
 	}
 

@@ -10,39 +10,39 @@ import (
 	"github.com/castaway-kv/castaway/rafttest/internal/message"
 )
 
-// Core is a Raft implementation without goroutines or timers of its own, such as the RawNode of etcd or TinyKV. Pass it
-// to [Drive]. The first five methods are those of RawNode, so a struct that embeds a RawNode only has to define
-// Advance, Leads and Compact.
+// Core is a Raft implementation that has no goroutines or timers, such as etcd's or TinyKV's RawNode. Pass it to
+// [Drive]. The first five methods match RawNode's, so a struct that embeds a RawNode only has to define Advance, Leads,
+// and Compact.
 //
-// M is the type of a message, which must have the fields Type, From and To. R must have the fields of etcd's Ready.
+// M is the message type, which must have the fields Type, From, and To. R must have the same fields as etcd's Ready.
 type Core[M, R any] interface {
 	Tick()
 	Step(message M) error
 	Propose(command []byte) error
 	HasReady() bool
 	Ready() R
-	// Advance writes ready to the storage, and then does what RawNode's Advance does.
+	// Advance writes ready to the storage and then does what RawNode's Advance does.
 	Advance(ready R)
-	// Leads returns the term, and whether the member believes it is the leader.
+	// Leads returns the member's term and whether it believes it is the leader.
 	Leads() (term uint64, leader bool)
-	// Compact stores a snapshot, and deletes the entries up to index.
+	// Compact stores a snapshot and deletes the entries up to index.
 	Compact(index uint64, snapshot []byte)
 }
 
-// Drive adapts a [Core] for [Run], and calls its Tick method every 30 ms of virtual time.
+// Drive adapts a [Core] for [Run], calling its Tick method every 30 ms of virtual time.
 //
-// Drive calls newStorage once for each member, with the IDs of all members. The storage survives crashes. Drive calls
-// open each time a member starts or restarts. The IDs are 1, 2 and so on, but reports count members from 0.
+// Drive calls newStorage once per member, passing the IDs of all members, and that storage survives crashes. It calls
+// open each time a member starts or restarts. IDs start at 1, although reports number the members from 0.
 //
 // After each tick or message, Drive processes at most eight Ready values. A core should return its response to a
-// request in the next Ready. A later response is still delivered, but the checker can't match it with the request, and
-// so can't track the members' logs.
+// request in the next Ready. A later response is still delivered, but the checker won't be able to match it with the
+// request or track the members' logs.
 //
-// For TinyKV, start from the guide's test for etcd's raft, and make these changes:
-//   - Begin the file with the constraint "go:build go1.21", because TinyKV's go.mod is older than generics.
+// For TinyKV, start from the test for etcd's raft in docs/reference/rafttest.md and make these changes:
+//   - Begin the file with the constraint "go:build go1.21", because TinyKV's go.mod predates generics.
 //   - Pass pb.Message and the argument of ApplySnapshot by value, and pass &ready.Snapshot to IsEmptySnap.
 //   - Replace Voters with Nodes. In Leads, use c.Raft.Term and c.Raft.State.
-//   - Remove the call of ReportSnapshot, and the fields MaxSizePerMsg and MaxInflightMsgs.
+//   - Remove the call to ReportSnapshot and the fields MaxSizePerMsg and MaxInflightMsgs.
 //   - Give the first snapshot index 5 and term 5, as TinyKV's own store does. Set the same term and commit index with
 //     SetHardState.
 //

@@ -16,7 +16,7 @@ var testedPart = trace.Service
 
 func init() {
 	flag.Var(&testedPart, "castaway.part",
-		"rafttest: test an unfinished Raft only up to this `part` of the lab: elections, log or persistence")
+		"rafttest: test an unfinished Raft only up to this `part` of the lab: elections, log, or persistence")
 }
 
 // noteUnreadable remembers why m, the request or the reply of an RPC between members, could not be read.
@@ -61,7 +61,7 @@ func reportPass(t *testing.T, headline string, c trace.Coverage, warnings int) {
 	text, complete := c.Format(testedPart)
 	text = headline + "\n" + text
 	if warnings > 0 && !testing.Verbose() {
-		text += fmt.Sprintf("\nWarnings: %d. The flag -v shows them.", warnings)
+		text += fmt.Sprintf("\nWarnings: %d. Add -v to see them.", warnings)
 	}
 	if (complete && warnings == 0) || testing.Verbose() || *jsonFlag != "" {
 		logf(t, "%s", text)

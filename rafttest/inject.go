@@ -276,7 +276,7 @@ func (a *activeFault) String() string {
 		faults.DelayVoteRequests: "vote requests are delayed",
 		faults.Drop:              fmt.Sprintf("%d%% of messages are dropped", int(a.dropRate()*100)),
 		faults.Duplicate:         "requests are duplicated",
-		faults.Favor:             "vote requests are dropped, except those of " + who,
+		faults.Favor:             "vote requests are dropped unless they come from " + who,
 		faults.Burst:             fmt.Sprintf("%s gets a burst of commands (%.0f)", who, a.Strength),
 	}[a.Action]
 }

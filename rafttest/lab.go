@@ -2,13 +2,13 @@ package rafttest
 
 import "github.com/castaway-kv/castaway/rafttest/internal/lab"
 
-// Labrpc adapts a Raft from the labs of MIT's course 6.824, now 6.5840, for [Run]. Pass the lab's function Make. Its
-// signature may be that of any year since 2016, such as:
+// Labrpc adapts a Raft from the labs of MIT's course 6.5840 (formerly 6.824) for [Run]. Pass the lab's Make function,
+// which can have the signature from any year since 2016, such as:
 //
 //	func Make(peers []*labrpc.ClientEnd, me int, persister *Persister, applyCh chan ApplyMsg) *Raft
 //
-// The packages and names of these types may differ. The simulated network takes the place of labrpc.Network, and
-// receives the requests that ClientEnd.Call sends.
+// These types can have other names or live in other packages. The simulated network replaces labrpc.Network and
+// receives the requests sent with ClientEnd.Call.
 func Labrpc(make any) Start {
 	adapter, err := lab.NewRaftAdapter(make)
 	if err != nil {
@@ -20,18 +20,18 @@ func Labrpc(make any) Start {
 	}
 }
 
-// LabKV runs the key-value service that students of MIT's course 6.824 or 6.5840 write on top of their Raft, with its
-// clients. The arguments are the functions StartKVServer and MakeClerk of the lab, in the form of any year since
+// LabKV adapts the key-value service from the labs of MIT's course 6.5840 (formerly 6.824) for [Run], along with its
+// clients. Pass the lab's StartKVServer and MakeClerk functions, which can have the signatures from any year since
 // 2016:
 //
 //	func StartKVServer(servers []*labrpc.ClientEnd, me int, persister *raft.Persister, maxraftstate int) *KVServer
 //	func MakeClerk(servers []*labrpc.ClientEnd) *Clerk
 //
-// Several clients use the same keys while faults are injected. Their history must be linearizable: each operation
-// must appear to take effect atomically between its call and its return. Once the faults have ended, every client's
-// operations must complete.
+// Several clients use the same keys while faults are injected. Their history must be linearizable, meaning that each
+// operation appears to take effect atomically between its call and its return. Once the faults have ended, every
+// client's operations must complete.
 //
-// If your client has other methods, pass a function that returns it as a [Clerk].
+// If your client's methods differ from the lab's, pass a function that wraps it as a [Clerk].
 func LabKV(startKVServer, makeClerk any) Start {
 	adapter, err := lab.NewServiceAdapter(startKVServer, makeClerk)
 	if err != nil {

@@ -19,9 +19,9 @@ type stateMachine struct {
 	replacedAt time.Duration
 }
 
-// Apply passes a committed entry to the state machine. Call it in index order; the first index may be 0 or 1. Entries
-// without a command, such as a new leader's no-op, may be skipped. Like a real service, the state machine may take
-// some virtual time, and may call Snapshot before Apply returns.
+// Apply passes a committed entry to the state machine. Call it in index order, starting at either 0 or 1. You can skip
+// entries that have no command, such as a new leader's no-op. Like a real service, the state machine might take some
+// virtual time and might call Snapshot before Apply returns.
 func (n *Node) Apply(index int, command any) {
 	c := n.cluster
 	text := message.FormatCommand(command)
@@ -60,7 +60,7 @@ func (n *Node) Apply(index int, command any) {
 	n.pause(faults.SlowApply)
 }
 
-// ApplySnapshot replaces the state machine by a snapshot that contains all entries up to index.
+// ApplySnapshot replaces the state machine's state with a snapshot that contains all entries up to index.
 func (n *Node) ApplySnapshot(index int, snapshot []byte) {
 	c := n.cluster
 	// contained is the last index according to the snapshot itself, which must agree with the Raft's index.
@@ -79,7 +79,7 @@ func (n *Node) ApplySnapshot(index int, snapshot []byte) {
 		want, isKnown := c.appliedHashes[contained]
 		switch {
 		case !ok || (isKnown && want != hash.Sum()):
-			e.Value = fmt.Sprintf("%d bytes, which are no valid snapshot,", len(snapshot))
+			e.Value = fmt.Sprintf("%d bytes, which are not a valid snapshot,", len(snapshot))
 		case contained != index:
 			e.Value = fmt.Sprintf("the bytes of snapshot %d", contained)
 		default:

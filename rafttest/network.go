@@ -134,7 +134,7 @@ func (c *cluster) sendRequest(call *rpcCall) {
 	const maxBytes, overhead = 20 << 20, 300
 	if c.network.bytes += len(call.args) + overhead; c.network.bytes > maxBytes {
 		c.finished = true
-		c.undecided = "the requests add up to more than 20 MB. Is one repeated without waiting?"
+		c.undecided = "the requests add up to more than 20 MB. Check for a request that is resent without waiting."
 	}
 	if call.caller.crashed {
 		c.failCall(call)

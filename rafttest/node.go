@@ -11,11 +11,11 @@ import (
 
 // Raft is one member of the implementation under test.
 type Raft interface {
-	// Propose submits a command for replication, without waiting for it to be committed. A member that believes it is
-	// the leader returns the new entry's index and term, and true. Commands have the type int; a Raft that needs
-	// strings or bytes can use their decimal digits.
+	// Propose submits a command for replication without waiting for it to be committed. A member that believes it is
+	// the leader returns the new entry's index and term, and true. Commands are ints, so a Raft that needs strings or
+	// bytes can use their decimal digits.
 	Propose(command any) (index, term int, leader bool)
-	// State returns the member's current term, and whether it believes it is the leader.
+	// State returns the member's current term and whether it believes it is the leader.
 	State() (term int, leader bool)
 	// Stop shuts the member down. Its goroutines should exit soon.
 	Stop()
@@ -25,20 +25,20 @@ type Raft interface {
 // [Node.SaveSnapshot].
 type Snapshotter interface {
 	Raft
-	// Snapshot tells the member that the snapshot contains all entries up to index, which it can delete from its log.
+	// Snapshot gives the member a snapshot of all entries up to index, so it can delete them from its log.
 	Snapshot(index int, snapshot []byte)
 }
 
-// Start is a function that starts one member of your Raft. [Run] calls it for each member, and again after each crash,
-// so it must restore the state that [Node.Saved] returns. [Labrpc], [LabKV] and [Drive] return ready-made Start
+// Start is a function that starts one member of your Raft. [Run] calls it for each member and again after each crash,
+// so it must restore the state that [Node.Saved] returns. [Labrpc], [LabKV], and [Drive] return ready-made Start
 // functions.
 //
-// An exported method of the returned Raft becomes an RPC handler if it takes two arguments, of which the second is a
-// pointer. An example is RequestVote(args *Args, reply *Reply). Other members call a handler with [Node.Call].
+// An exported method of the returned Raft becomes an RPC handler if it takes two arguments and the second is a pointer,
+// as in RequestVote(args *Args, reply *Reply). Other members call a handler with [Node.Call].
 type Start func(n *Node) Raft
 
-// Node connects a member to the simulated network, its disk and its state machine. A Node is valid until the member
-// crashes. The restarted member gets a new Node with the same disk.
+// Node connects a member to the simulated network, its disk, and its state machine. A Node is valid until the member
+// crashes. After a restart, the member receives a new Node with the same disk.
 type Node struct {
 	// savesInTwoSteps is set if the Persister of a lab must not pause, because a crash could then split a save.
 	savesInTwoSteps bool
@@ -71,8 +71,8 @@ func (n *Node) hasCrashed() bool {
 }
 
 // Call calls a method of another member, such as "Raft.RequestVote" or "RequestVote", and waits for the reply. It
-// returns false if no reply came: the request or the reply was lost, or the other member has crashed. Arguments and
-// replies are encoded with encoding/gob, so that only exported fields arrive.
+// returns false if the request or the reply was lost, or if the other member has crashed. Arguments and replies are
+// encoded with encoding/gob, so only exported fields are sent.
 func (n *Node) Call(peer int, method string, args, reply any) bool {
 	n.pause(faults.Pauses) // args may share memory that the caller's lock no longer protects
 	return n.prepare(peer, method, args)(reply)

@@ -227,10 +227,10 @@ func TestCoverage(t *testing.T) {
 	}{
 		{"complete", Labrpc(mutex.Make), false, 9, nil},
 		{"no crashes", Labrpc(mutex.Make), true, 9, []string{"persistence"}},
-		{"service", LabKV(kv.StartKVServer, kv.MakeClerk), false, 4, []string{"a service hides it"}},
+		{"service", LabKV(kv.StartKVServer, kv.MakeClerk), false, 4, []string{"the service hides it"}},
 		{
 			"elections", electorConfig{timeout: time.Second, spread: time.Second}.start, true, 2,
-			[]string{"no command got an index", "rules for votes", "Heartbeat has no field recognized as prevLogIndex"},
+			[]string{"no command got an index", "voting rules", "Heartbeat has no field recognized as prevLogIndex"},
 		},
 	} {
 		t.Run(test.name, func(t *testing.T) {

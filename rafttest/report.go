@@ -19,7 +19,7 @@ func reportFailure(t *testing.T, run *trace.Run) {
 	if !run.Finding.IsViolation() {
 		command += " -v" // go test hides the output of a test that passes
 	}
-	label := "To repeat it"
+	label := "To reproduce"
 	if run.Unrepeatable {
 		label = "To try it again"
 	} else if run.Members == 0 { // a data race belongs to no run
@@ -28,7 +28,7 @@ func reportFailure(t *testing.T, run *trace.Run) {
 	}
 
 	saved := gotest.SaveReport(t, ".html", []byte(explain.HTML(run, command)))
-	logf(t, "%s\nReport: %s\n%s: %s", explain.Text(run), saved, label, command)
+	logf(t, "%s\nHTML report: %s\n%s: %s", explain.Text(run), saved, label, command)
 	if run.Finding.IsViolation() {
 		t.Fail()
 	}

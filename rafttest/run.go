@@ -25,7 +25,7 @@ type settings struct {
 	decode         func(message any) any
 }
 
-// Members sets the size of the cluster. By default, the seed chooses three or five. The flag -castaway.members takes
+// Members sets the size of the cluster. By default, the seed chooses three or five. The -castaway.members flag takes
 // precedence.
 func Members(n int) Option { return func(s *settings) { s.members = n } }
 
@@ -35,25 +35,25 @@ func Members(n int) Option { return func(s *settings) { s.members = n } }
 // [Many machines]: https://github.com/castaway-kv/castaway/blob/main/docs/test/many-machines.md
 func Seeds(n int) Option { return func(s *settings) { s.seeds = n } }
 
-// NoCrashes is for a Raft without persistence. Members are isolated instead of crashed, and their saved state is not
-// checked.
+// NoCrashes lets you test a Raft that has no persistence. Members are isolated instead of crashed, and their saved
+// state is not checked.
 func NoCrashes() Option { return func(s *settings) { s.noCrashes = true } }
 
-// Decode converts messages whose fields the checker can't read, such as encoded bytes. The function decode receives a
-// pointer to each request and each reply. It returns a struct with the field names of Figure 2 of the Raft paper, or
+// Decode lets the checker read messages whose fields it doesn't recognize, such as encoded bytes. decode receives a
+// pointer to each request and reply. It should return a struct with the field names from Figure 2 of the Raft paper, or
 // the same pointer if the message needs no conversion. Members still receive the original message.
 //
-// If the name of the RPC method does not identify the kind of message, give the struct a field Type with a value such
-// as "RequestVote".
+// If the RPC method's name doesn't identify the kind of message, give the struct a Type field with a value such as
+// "RequestVote".
 func Decode(decode func(message any) any) Option { return func(s *settings) { s.decode = decode } }
 
 // Run tests the Raft that start creates. By default, it simulates 500 runs, each with a different seed and therefore
-// different faults. The test fails if a run violates a property of the Raft paper, panics or deadlocks. A run that
-// breaks a rule of the paper's Figure 2 without violating a property only causes a warning.
+// different faults. The test fails if a run panics, deadlocks, or violates a property from the Raft paper. Breaking a
+// rule of the paper's Figure 2 without violating a property causes only a warning.
 //
-// Seeds run in child processes, so that Run survives panics, deadlocks and leaked goroutines. What your code prints is
-// hidden, unless you select a single seed with the flag -castaway.seed. Run rebuilds the test for the child processes,
-// with mutexes that work in virtual time. Your source files are not changed.
+// The runs take place in child processes so that Run can survive panics, deadlocks, and leaked goroutines. For these
+// processes, Run rebuilds the test with mutexes that work in virtual time, without changing your source files. Your
+// code's output is hidden unless you select a single seed with the -castaway.seed flag.
 func Run(t *testing.T, start Start, options ...Option) {
 	t.Helper()
 	if testWorker.Task != nil { // bubbles can't be nested
@@ -117,7 +117,7 @@ var debugFlag = flag.String("castaway.debug", "",
 func rebuild(t *testing.T) (program, failure string) {
 	program, err := locks.Rebuild(t.Context(), t.TempDir(), "")
 	if err != nil {
-		return os.Args[0], "the test can't be rebuilt with other mutexes and with realistic timers: " + err.Error()
+		return os.Args[0], "the test can't be rebuilt with simulated mutexes and realistic timers: " + err.Error()
 	}
 	return program, ""
 }

@@ -39,7 +39,7 @@ const (
 
 // maxShrinkTime limits the shrinking of a failure, and that of all warnings together.
 var maxShrinkTime = flag.Duration("castaway.shrink-for", time.Minute,
-	"rafttest: after a failure, spend at most this `time` on removing the faults that it does not need")
+	"rafttest: after a failure, spend at most this `time` removing the faults that it doesn't need")
 
 // seedSearch looks for the lowest failing seed, using one worker process per CPU.
 type seedSearch struct {
@@ -226,7 +226,7 @@ func (s *seedSearch) findFailure() *trace.Run {
 		}
 
 		// The log of a test is lost if it is interrupted, unlike its standard output.
-		fmt.Printf("%s: seed %d fails. %s. Shrinking, with a budget of %v.\n",
+		fmt.Printf("%s: seed %d fails. %s. Shrinking for up to %v.\n",
 			s.t.Name(), run.Seed, explain.Headline(run.Finding), maxShrinkTime)
 		deadline = time.Now().Add(*maxShrinkTime)
 		return s.inspect(s.shrink(run, deadline), deadline)
@@ -342,7 +342,7 @@ func blameTimers(run *trace.Run, rebuildFailure string) string {
 	if run == nil || !run.Finding.Property.IsLiveness() || rebuildFailure == "" {
 		return ""
 	}
-	return fmt.Sprintf("Seed %d makes no progress, but its timers are more exact than real ones, because %s",
+	return fmt.Sprintf("Seed %d makes no progress, but its timers are more exact than real ones because %s",
 		run.Seed, rebuildFailure)
 }
 

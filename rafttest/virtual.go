@@ -20,20 +20,20 @@ import (
 	"github.com/castaway-kv/castaway/rafttest/internal/virtual"
 )
 
-// VirtualTime runs each existing test of a package with many seeds, in virtual time. Use it to find and repeat a rare
-// failure of your course's own tests, which need no change. Call it from TestMain:
+// VirtualTime runs each of a package's existing tests in virtual time, with many seeds. Use it to find and reproduce a
+// rare failure in your course's own tests without changing them. Call it from TestMain:
 //
 //	func TestMain(m *testing.M) { rafttest.VirtualTime(m) }
 //
-// A seed controls math/rand, crypto/rand, timers, and the order in which goroutines lock mutexes. The default is 10
-// seeds, or one with -short. The flag -castaway.seeds sets another number. A failure is reported with the command that
-// repeats it. If the test uses the package labrpc of MIT's labs, the report also shows the last messages.
+// The seed controls math/rand, crypto/rand, timers, and the order in which goroutines lock mutexes. The default is 10
+// seeds (one with -short), which you can change with the -castaway.seeds flag. A failure report includes the command
+// that reproduces it and, if the test uses MIT's labrpc package, the last messages.
 //
-// As with [Run], the seeds run in child processes, in a second build of the test. A test must not wait for a real
-// network or for another process, because virtual time stops during such a wait. Tests that call Run are not affected
-// by VirtualTime.
+// As with [Run], the runs take place in child processes that use a second build of the test. A test must not wait for a
+// real network or another process, because virtual time stops during such a wait. VirtualTime doesn't affect tests that
+// call Run.
 //
-// VirtualTime depends on internals of Go. If a new version of Go changes them, the tests run in real time, with a
+// VirtualTime depends on Go's internals. If a new Go version changes them, the tests will run in real time with a
 // warning.
 func VirtualTime(m *testing.M) {
 	tests, ok := goruntime.Tests(m)
@@ -86,7 +86,7 @@ type testResult struct {
 // maxReportTime is the time before the timeout of go test that is reserved for reports.
 const maxReportTime = 10 * time.Second
 
-const timeoutAdvice = "Raise -timeout, or select less with -run or -castaway.seeds."
+const timeoutAdvice = "Raise -timeout, or use -run or -castaway.seeds to run fewer tests or seeds."
 
 // searchTest runs test with the selected seeds, and reports the result. It returns false if test calls Run. The
 // first test of this process has started at began.
@@ -187,7 +187,7 @@ func (s *testSearch) interpret(task testTask, exit gotest.Exit[testRecord], err 
 	switch {
 	case errors.Is(err, context.DeadlineExceeded):
 		r.isCutOff = true
-		r.Raise(seedtest.Undecided, "It did not end before the timeout of go test. "+timeoutAdvice)
+		r.Raise(seedtest.Undecided, "It did not finish before go test timed out. "+timeoutAdvice)
 	case err != nil:
 		r.Raise(seedtest.Undecided, "A worker process can't be run: "+err.Error()+".")
 	case r.CallsRun, r.Stall != "":
@@ -196,7 +196,7 @@ func (s *testSearch) interpret(task testTask, exit gotest.Exit[testRecord], err 
 		r.Raise(seedtest.Undecided, fmt.Sprintf("Its process exited before the test began (%v). "+
 			"Each seed runs init and TestMain again.", exit.State))
 	case exit.State.ExitCode() < 0 && !hasPanicked && (r.End == nil || !r.End.Failed):
-		r.Raise(seedtest.Undecided, fmt.Sprintf("Its process was ended (%v), perhaps for lack of memory.", exit.State))
+		r.Raise(seedtest.Undecided, fmt.Sprintf("Its process was killed (%v), perhaps for lack of memory.", exit.State))
 	case r.End != nil && !r.End.Failed && exit.State.Success():
 		r.Verdict = seedtest.Passed
 		if r.End.Skipped {
@@ -214,10 +214,10 @@ func (s *testSearch) interpret(task testTask, exit gotest.Exit[testRecord], err 
 	case crash.CrossesBubble():
 		r.Raise(seedtest.Undecided, "It does something that virtual time does not support.")
 	case r.End != nil && r.End.Slowed:
-		r.Raise(seedtest.Undecided, "It did not end in time, but one of its loops was slowed down.")
+		r.Raise(seedtest.Undecided, "It did not finish in time, possibly because one of its loops was slowed down.")
 	case s.rebuildFailure != "":
 		r.Raise(seedtest.Undecided,
-			"It fails, but its timers are more exact than real ones, because "+s.rebuildFailure+".")
+			"It fails, but its timers are more exact than real ones because "+s.rebuildFailure+".")
 	default:
 		r.Verdict = seedtest.Failed
 	}

@@ -52,12 +52,12 @@ func (s *testSearch) reportFailure(r *testResult, passed int) {
 			repeated, runs, english.Count(passed, "other seed"))
 		switch repeated {
 		case repetitions:
-			label = "To repeat it"
+			label = "To reproduce"
 		case runs:
-			f.Notes = []string{"The timeout of go test left no time for more runs."}
+			f.Notes = []string{"There was no time for more runs before go test timed out."}
 		default:
-			f.Notes = []string{"The command may pass. In general, the seed does not control select, the order of " +
-				"maps, math/rand/v2, the mutexes of libraries, or a build with -race."}
+			f.Notes = []string{"The command below might pass. The seed doesn't control select, map order, " +
+				"math/rand/v2, mutexes in libraries, or a build with -race."}
 		}
 	} else if passed > 0 {
 		f.Summary += " " + english.Count(passed, "other seed") + " passed."
@@ -68,12 +68,12 @@ func (s *testSearch) reportFailure(r *testResult, passed int) {
 	f.Events = r.Events
 	f.Notes = append(f.Notes, trace.FormatPolling(r.Polling)...)
 	if r.Polling != nil {
-		f.Notes = append(f.Notes, "If the test failed because something took too long, that may be the reason.")
+		f.Notes = append(f.Notes, "If the test failed because something took too long, the slowdown might be why.")
 	}
 
 	command := s.formatCommand(r.Seed)
 	text, page := f.Format(command)
-	logf(s.t, "%s\nReport: %s\n%s: %s", text, gotest.SaveReport(s.t, ".html", []byte(page)), label, command)
+	logf(s.t, "%s\nHTML report: %s\n%s: %s", text, gotest.SaveReport(s.t, ".html", []byte(page)), label, command)
 }
 
 // formatCommand returns the command that runs the test with one seed.

@@ -109,7 +109,7 @@ func (u *unpacker) writeFile(name string, content io.Reader) error {
 	n, err := io.Copy(file, io.LimitReader(content, u.remainingBytes+1))
 	u.remainingBytes -= n
 	if u.remainingBytes < 0 {
-		err = errors.New("the archive has more than 1 GB")
+		err = errors.New("the archive contains more than 1 GB")
 	}
 	return errors.Join(err, file.Close())
 }

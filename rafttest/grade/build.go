@@ -178,5 +178,5 @@ func writeVersionModule(dir string) error {
 			}
 		}
 	}
-	return errors.New("this program does not know its version: build it with go build or go run, with modules")
+	return errors.New("this program can't determine its version: build it in module mode with go build or go run")
 }

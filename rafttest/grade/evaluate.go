@@ -172,7 +172,7 @@ func failureRow(r trace.Result) row {
 	x.FailedRuns = r.FailedRuns
 	x.Exercised = strings.Join(r.Coverage.Exercised(), ", ")
 	if r.Failure.Finding.Property == trace.NoPanic {
-		x.Remark = "What a run exercised before a panic is not counted."
+		x.Remark = "Parts that were exercised only in a run that panicked aren't counted."
 	}
 	x.Seed = strconv.FormatUint(r.Failure.Seed, 10)
 	if first := cmp.Or(r.Failure.Deviations...); first != nil {
@@ -196,7 +196,7 @@ func untestable(summary, output string) outcome {
 
 // timeoutOutcome returns the outcome of a submission whose build or test has timed out.
 func (g *grader) timeoutOutcome() outcome {
-	return untestable(fmt.Sprintf("There is no result after %v.", g.timeout), "")
+	return untestable(fmt.Sprintf("The test didn't finish within %v.", g.timeout), "")
 }
 
 // firstError returns the first line of a compiler's output that names an error.

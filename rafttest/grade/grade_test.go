@@ -138,7 +138,7 @@ func TestGrade(t *testing.T) {
 		{ID: "dan", Result: resultFailed, Sentence: "./raft.go:28:25: undefined: undefined"},
 		{ID: "eve", Result: resultFailed, Property: "NoPanic", Sentence: "the process ends. Its last output is: the disk is empty"},
 		{ID: "frank", Result: resultFailed, Property: "NoPanic", Sentence: "the program panics: not today"},
-		{ID: "grace", Result: resultUntestable, Sentence: "There is nothing to test: no package has the labs' function Make."},
+		{ID: "grace", Result: resultUntestable, Sentence: "There is nothing to test: no package defines the lab's function Make."},
 	} {
 		got := rows[want.ID]
 		if got.Result != want.Result || got.Property != want.Property || (got.Seed != want.Seed && want.Seed != "") ||
@@ -213,7 +213,7 @@ func TestParts(t *testing.T) {
 	writeSubmission(t, dir+"/panics", snapshot, snapshot+`panic("to do")`, "rafts.None", "rafts.ApplyUnderLock")
 	writeSubmission(t, dir+"/download", `"slices"`, `"slices"; _ "example.com/missing"`)
 	for _, c := range []struct{ id, part, result, remark string }{
-		{"stub", "snapshots", resultIncomplete, "Not checked: snapshots, because no member saved one with a method Snapshot(int, []byte)."},
+		{"stub", "snapshots", resultIncomplete, "Not checked: snapshots, because no member saved one in a Snapshot(int, []byte) method."},
 		{"panics", "persistence", resultPassed, ""},
 		{"download", "log", resultUntestable, ""},
 	} {
@@ -255,7 +255,7 @@ func TestTimeout(t *testing.T) {
 	writeSubmission(t, dir+"/heidi", "type role int", endlessInit)
 	got := grade(t, t.TempDir(), "-timeout", "2s", dir+"/heidi")["heidi"]
 	// The time runs out in the build or in the loop.
-	if got.Result != resultUntestable || got.Sentence != "There is no result after 2s." {
+	if got.Result != resultUntestable || got.Sentence != "The test didn't finish within 2s." {
 		t.Errorf("got %+v", got)
 	}
 }

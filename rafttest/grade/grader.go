@@ -55,7 +55,7 @@ func newGrader(o options, stdout io.Writer) (*grader, error) {
 	name := filepath.Join(o.out, "flags.txt")
 	flags := fmt.Appendf(nil, "-part %v -seeds %d", &o.part, o.seeds)
 	if old, err := os.ReadFile(name); err == nil && len(t.rows) > 0 && !slices.Equal(old, flags) {
-		return nil, fmt.Errorf("the results in %s are for %s: repeat these flags, or choose another -out", o.out, old)
+		return nil, fmt.Errorf("the results in %s are for %s: use the same flags or a different -out", o.out, old)
 	}
 	g := &grader{options: o, stdout: stdout, testSource: testSource, table: t, tested: tested, started: time.Now()}
 	return g, os.WriteFile(name, flags, 0o644)
@@ -98,7 +98,7 @@ func (g *grader) selectUntested(submissions []submission) (todo []submission) {
 		g.printf("Unchanged submissions in %s: %d. To test one again, delete its line.\n", g.table.name, n)
 	}
 	if len(outdated) > 0 {
-		g.printf("Testing again, because the files or the test might have changed: %s\n", strings.Join(outdated, ", "))
+		g.printf("Testing again because the files or the test might have changed: %s\n", strings.Join(outdated, ", "))
 	}
 	return todo
 }

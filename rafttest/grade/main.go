@@ -32,7 +32,7 @@ func main() {
 	case errors.Is(err, flag.ErrHelp):
 		os.Exit(2)
 	case ctx.Err() != nil:
-		fmt.Fprintln(os.Stderr, "\nStopped. The same command resumes from here.")
+		fmt.Fprintln(os.Stderr, "\nStopped. Run the same command again to resume.")
 		// This is the shell's status for SIGINT.
 		os.Exit(130)
 	default:
@@ -54,10 +54,11 @@ func run(ctx context.Context, args []string, stdout io.Writer) error {
 	o := options{part: trace.Snapshots}
 	flags := flag.NewFlagSet("grade", flag.ContinueOnError)
 	flags.StringVar(&o.test, "test", "",
-		"the `file` with the test that calls rafttest.Run (default: a test of the function Make of MIT's labs)")
+		"the test `file` that calls rafttest.Run (default: a test for the Make function in MIT's labs)")
 	flags.StringVar(&o.pkg, "package", "",
-		"the `directory` of the tested package in each submission (default: the one with the labs' function Make)")
-	flags.Var(&o.part, "part", "the last required `part` of the lab: elections, log, persistence, snapshots or service")
+		"the `directory` of the package to test in each submission (default: the one with MIT's Make function)")
+	flags.Var(&o.part, "part", "the last required `part` of the lab: elections, log, persistence, snapshots, or "+
+		"service")
 	flags.StringVar(&o.out, "out", "grades", "the `directory` for the results")
 	flags.IntVar(&o.seeds, "seeds", 500, "test each submission with this `number` of seeds")
 	flags.IntVar(&o.jobs, "jobs", runtime.NumCPU(), "test this `number` of submissions at the same time")
@@ -65,8 +66,8 @@ func run(ctx context.Context, args []string, stdout io.Writer) error {
 	flags.Usage = func() {
 		_, _ = fmt.Fprint(flags.Output(),
 			"Usage: grade [flags] SUBMISSION…\n\n",
-			"Test each student's Raft under faults. Write a table of results, and a report for each failure.\n",
-			"Each submission is a directory, a .zip or a .tar.gz. For example:\n\n",
+			"Test each student's Raft under faults, writing a table of results and a report for each failure.\n",
+			"Each submission is a directory, a .zip, or a .tar.gz. For example:\n\n",
 			"  grade -part log -seeds 100 submissions/*\n\n")
 		flags.PrintDefaults()
 	}

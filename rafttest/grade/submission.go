@@ -28,7 +28,7 @@ func listSubmissions(paths []string) ([]submission, error) {
 			return nil, err
 		}
 		if !info.IsDir() && archiveSuffix(path) == "" {
-			return nil, fmt.Errorf("%s: a submission is a directory, a .zip or a .tar.gz", path)
+			return nil, fmt.Errorf("%s: a submission must be a directory, a .zip, or a .tar.gz", path)
 		}
 		all = append(all, submission{path: path})
 	}
@@ -73,7 +73,7 @@ func findRaft(root, pkg, constructor string) (raftPackage, error) {
 	missing := "there is no Go file in " + pkg
 	if pkg == "" {
 		files, err = findFiles(root, constructors[constructor])
-		missing = "no package has the labs' function " + constructor
+		missing = "no package defines the lab's function " + constructor
 	}
 	if err != nil {
 		return raftPackage{}, err

@@ -62,7 +62,7 @@ func Now() time.Time {
 }
 
 // GOMAXPROCS replaces [runtime.GOMAXPROCS]. Under rafttest.VirtualTime, it leaves the setting unchanged. Some courses'
-// tests ask for more CPUs, but a seed would not be repeatable if goroutines ran in parallel.
+// tests ask for more CPUs, but a run wouldn't be reproducible if goroutines ran in parallel.
 func GOMAXPROCS(n int) int {
 	if virtual.Current() != nil {
 		n = 0
@@ -94,8 +94,8 @@ func WithDeadlineCause(parent context.Context, t time.Time, cause error) (contex
 	return WithTimeoutCause(parent, time.Until(t), cause)
 }
 
-// Call records an RPC, so that a report can name the line that sent it. The rebuilt test calls Call at the start of
-// labrpc's ClientEnd.Call, and calls the returned function at the end.
+// Call records an RPC so that a report can show the line that sent it. The rebuilt test calls Call at the start of
+// labrpc's ClientEnd.Call and calls the returned function at the end.
 func Call(end any, method *string, args, reply any) (returned func(ok *bool)) {
 	if t := virtual.Current(); t != nil {
 		return t.Call(end, *method, args, reply)
@@ -104,8 +104,8 @@ func Call(end any, method *string, args, reply any) (returned func(ok *bool)) {
 	return func(*bool) {}
 }
 
-// Observe records a call of one of labrpc's other functions, for the reports of rafttest.VirtualTime. The rebuilt test
-// calls Observe at the start of that function.
+// Observe records a call to one of labrpc's other functions, for use in rafttest.VirtualTime's reports. The rebuilt
+// test calls Observe at the start of that function.
 func Observe(function string, args ...any) {
 	if t := virtual.Current(); t != nil {
 		t.Observe(function, args...)

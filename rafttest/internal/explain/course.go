@@ -33,10 +33,10 @@ func (f *TestFailure) Format(command string) (text, page string) {
 
 	list := []section{{title: f.Headline, introduction: f.Summary, events: f.Causes}}
 	for _, s := range []section{
-		{title: "Its output", lines: f.Output},
+		{title: "Test output", lines: f.Output},
 		{title: "Notes", lines: f.Notes},
 		{title: "Some of the last calls", events: lastCalls(run.Events)},
-		{title: "The variables after the test, also of servers that were down", lines: variables},
+		{title: "Variables at the end of the test, including servers that were down", lines: variables},
 	} {
 		if len(s.lines)+len(s.events) > 0 {
 			list = append(list, s)

@@ -41,21 +41,21 @@ func sections(run *trace.Run) []section {
 	if events := history(run); len(events) > 0 {
 		s := section{title: "Selected events", events: events}
 		if slices.ContainsFunc(events, func(e *trace.Event) bool { return e.Kind == trace.Changed }) {
-			s.introduction = "“Has” shows which variables changed, and the line where the change was noticed."
+			s.introduction = "Lines with “has” show which variables changed and where the test noticed it."
 		}
 		list = append(list, s)
 	}
 	if lines := lastVariables(run); len(lines) > 0 {
-		list = append(list, section{title: "The variables, as last read", lines: lines})
+		list = append(list, section{title: "Last known values of the variables", lines: lines})
 	}
 	return list
 }
 
 func findingSection(title string, f *trace.Finding) section {
 	d := trace.Properties[f.Property]
-	s := section{title: title, introduction: d.Statement, advice: "Usual causes in Rafts in general: " + d.UsualCauses}
+	s := section{title: title, introduction: d.Statement, advice: "Common causes in any Raft: " + d.UsualCauses}
 	if f.Property == trace.ClientProgress || f.Property == trace.Linearizability {
-		s.advice = "Usual causes in services in general: " + d.UsualCauses
+		s.advice = "Common causes in any service: " + d.UsualCauses
 	}
 	for i := range f.Events {
 		s.events = append(s.events, &f.Events[i])
@@ -69,7 +69,7 @@ func faultSection(run *trace.Run) section {
 	case n == 0:
 		s.introduction = "The run has no faults."
 	case n < run.PlannedFaults:
-		s.introduction = fmt.Sprintf("Of %d faults, these suffice:", run.PlannedFaults)
+		s.introduction = fmt.Sprintf("Of %d faults, these are enough:", run.PlannedFaults)
 	}
 
 	for _, f := range run.Faults {
@@ -83,18 +83,19 @@ func faultSection(run *trace.Run) section {
 	s.lines = slices.Compact(s.lines)
 
 	if run.Unrepeatable {
-		s.advice = "This run did not repeat, so its faults were not reduced, and the command may pass. The test did " +
-			"not find out why. In general, the seed does not control simultaneous timers, select, the order of " +
-			"maps, other random sources, global variables from earlier runs, or a busy machine."
+		s.advice = "This failure did not reproduce, so its faults weren't reduced and the command below might pass. " +
+			"The test couldn't tell why, but the seed doesn't control simultaneous timers, select, map order, other " +
+			"random sources, global variables left over from earlier runs, or the load on your machine."
 	} else if run.ShrinkingStopped {
-		s.advice = "Shrinking stopped early, so fewer faults may suffice. -castaway.shrink-for=10m allows longer."
+		s.advice = "Shrinking stopped early, so fewer faults might be enough. To allow more time, add " +
+			"-castaway.shrink-for=10m."
 	}
 	return s
 }
 
 func formatNotes(run *trace.Run) (list []string) {
 	for _, problem := range run.Unreadable {
-		list = append(list, "Unreadable: "+problem+". Declare its fields with rafttest.Decode.")
+		list = append(list, "Unreadable: "+problem+". Convert the message with rafttest.Decode.")
 	}
 	for _, name := range run.Unexported {
 		list = append(list, name+" is unexported (lowercase), so it is never sent.")

@@ -18,18 +18,18 @@ func FormatStall(s goruntime.Stall) string {
 	if i := slices.IndexFunc(s.Culprits, InUserCode); s.Cause == goruntime.Busy && i >= 0 {
 		return "Virtual time is blocked at " +
 			strings.Join(userLines(s.Culprits[i].Frames), ", called from ") +
-			". A goroutine keeps the CPU busy. Look for a loop that does not wait."
+			". A goroutine keeps the CPU busy. Look for a loop that never sleeps or waits."
 	}
 
 	var lines []string
 	for _, g := range s.Culprits {
 		lines = append(lines, userFrame(g).String())
 	}
-	reason := "A goroutine waits for a network, a file, another process or a channel from outside the test. " +
-		"Virtual time passes only while all goroutines wait for each other."
+	reason := "A goroutine is waiting for a network, a file, another process, or a channel from outside the test. " +
+		"Virtual time advances only while all goroutines are waiting for each other."
 	if s.Cause == goruntime.Mutex {
-		reason = "A goroutine waits for a sync.Mutex whose holder sleeps, waits or has not released it. " +
-			"Virtual time can't pass during that wait, so the test can't tell whether it is a deadlock."
+		reason = "A goroutine is waiting for a sync.Mutex whose holder is sleeping, is waiting, or never released " +
+			"it. Virtual time can't advance during that wait, so the test can't tell whether this is a deadlock."
 	}
 	// Any of the lines will do, but the choice must not depend on the order of goroutines.
 	return "Virtual time is blocked at " + slices.Min(lines) + ". " + reason

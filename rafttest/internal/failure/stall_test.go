@@ -22,7 +22,7 @@ func TestBlockedOnIO(t *testing.T) {
 	}, func(s goruntime.Stall) bool {
 		return s.Cause == goruntime.Outside && s.Culprits[0].State == goruntime.OnIO
 	})
-	checkStall(t, s, "go reader.Read(", "waits for a network")
+	checkStall(t, s, "go reader.Read(", "is waiting for a network")
 	if err := writer.Close(); err != nil {
 		t.Error(err)
 	}
@@ -37,7 +37,7 @@ func TestBlockedOnMutex(t *testing.T) {
 		}()
 		time.Sleep(time.Millisecond)
 	}, func(s goruntime.Stall) bool { return s.Cause == goruntime.Mutex })
-	checkStall(t, s, "// waits", "waits for a sync.Mutex")
+	checkStall(t, s, "// waits", "is waiting for a sync.Mutex")
 }
 
 // checkStall checks that the description of s has the line with the given code, and the reason.

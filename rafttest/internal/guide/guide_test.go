@@ -80,7 +80,7 @@ func TestOutput(t *testing.T) {
 		t.Error("the test has passed")
 	}
 
-	printed = strings.NewReplacer(noLimit, "", "of 24h0m0s", "of 1m0s").Replace(printed)
+	printed = strings.NewReplacer(noLimit, "", "up to 24h0m0s", "up to 1m0s").Replace(printed)
 	printed, _, _ = strings.Cut(printed, "\nFAIL") // drop the package name and the duration
 	printed = trailingSpaces.ReplaceAllString(printed+"\n", "")
 	if variableParts.ReplaceAllString(printed, "") != variableParts.ReplaceAllString(shown, "") {

@@ -309,8 +309,8 @@ func TestLabrpcRefusesOtherFunctions(t *testing.T) {
 		make any
 		want string
 	}{
-		{nil, "takes the function Make"},
-		{student(nil), "takes the function Make"},
+		{nil, "takes the lab's Make function"},
+		{student(nil), "takes the lab's Make function"},
 		{func(ends, int, *disk2023) student { return nil }, "has four parameters"},
 		{func([]string, int, *disk2023, applied) student { return nil }, "parameter 1 of Make: it is []string"},
 		{func(ends, string, *disk2023, applied) student { return nil }, "parameter 2 of Make: it is string"},

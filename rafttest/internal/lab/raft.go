@@ -22,7 +22,7 @@ const makeSignature = "func Make(peers []*labrpc.ClientEnd, me int, persister *P
 func NewRaftAdapter(makeRaft any) (*RaftAdapter, error) {
 	fn := reflect.ValueOf(makeRaft)
 	if fn.Kind() != reflect.Func || fn.IsNil() {
-		return nil, errors.New("rafttest.Labrpc takes the function Make of the lab: rafttest.Labrpc(Make)")
+		return nil, errors.New("rafttest.Labrpc takes the lab's Make function: rafttest.Labrpc(Make)")
 	}
 	t := fn.Type()
 	if t.NumIn() != 4 || t.NumOut() != 1 {

@@ -86,7 +86,7 @@ func (c *Coverage) Exercised() (names []string) {
 // Unexercised says which parts of a Raft, up to the required one, the runs have not exercised, and why.
 func (c *Coverage) Unexercised(required Part) (list []string) {
 	if c.Commits+c.Operations == 0 && required >= Log {
-		return []string{"the log, its persistence and snapshots, because no command got an index"}
+		return []string{"the log, its persistence, and snapshots, because no command got an index"}
 	}
 	if c.Restarts == 0 && required >= Persistence {
 		list = append(list, "persistence, because no member was restarted (NoCrashes turns that off)")
@@ -94,7 +94,7 @@ func (c *Coverage) Unexercised(required Part) (list []string) {
 	switch {
 	case required < Snapshots || c.SnapshotsInstalled > 0:
 	case c.SnapshotsTaken == 0:
-		list = append(list, "snapshots, because no member saved one with a method Snapshot(int, []byte)")
+		list = append(list, "snapshots, because no member saved one in a Snapshot(int, []byte) method")
 	default:
 		list = append(list, "the installation of snapshots, because no member needed one")
 	}
@@ -104,13 +104,13 @@ func (c *Coverage) Unexercised(required Part) (list []string) {
 // Unobserved says which checks were off or incomplete because the Raft could not be observed.
 func (c *Coverage) Unobserved() (list []string) {
 	if !c.VotesFollowed {
-		list = append(list, "the rules for votes, and faults just after a vote, because no vote could be read")
+		list = append(list, "the voting rules and faults right after a vote, because no vote could be read")
 	}
 	if c.CommitsFollowed < c.Commits/2 {
-		list = append(list, "LogMatching and LeaderCompleteness, because the messages reveal too little of the logs")
+		list = append(list, "LogMatching and LeaderCompleteness, because the messages reveal too little about the logs")
 	}
 	if c.Commits == 0 && c.Operations > 0 {
-		list = append(list, "the properties of the log, because a service hides it; test its Raft alone, too")
+		list = append(list, "the properties of the log, because the service hides it; also test its Raft by itself")
 	}
 	for _, problem := range c.Unreadable {
 		list = append(list, "the content of some messages, because "+problem)
@@ -146,7 +146,7 @@ func (c *Coverage) Remarks(gaps []string) (list []string) {
 	}
 	if !c.Locked && c.Unexplored == "" {
 		list = append(list,
-			"Not explored: goroutine schedules, because no member locked a mutex of your own module.")
+			"Not explored: goroutine schedules, because no member locked a mutex in your own module.")
 	}
 	return append(list, FormatPolling(c.Polling)...)
 }
@@ -155,7 +155,7 @@ func (c *Coverage) Remarks(gaps []string) (list []string) {
 func FormatPolling(lines []string) (warnings []string) {
 	for _, line := range lines {
 		warnings = append(warnings, "Warning: "+line+" ran thousands of times without waiting, so the test slowed "+
-			"it down. A loop that polls keeps a CPU busy: let it sleep, or wait for a sync.Cond.")
+			"it down. A polling loop keeps a CPU busy, so add a sleep or wait on a sync.Cond.")
 	}
 	return warnings
 }
@@ -165,7 +165,7 @@ func FormatPolling(lines []string) (warnings []string) {
 func (c *Coverage) Format(tested Part) (text string, complete bool) {
 	work := fmt.Sprint(c.Commits, " commits")
 	if c.Operations > 0 {
-		work = fmt.Sprint(c.Operations, " operations of clients")
+		work = fmt.Sprint(c.Operations, " client operations")
 	}
 	text = fmt.Sprintf("Checked: %s.\nExercised: %d elections, %s, %d restarts, %d snapshots taken, %d installed.",
 		strings.Join(c.Checked(), ", "), c.Elections, work, c.Restarts, c.SnapshotsTaken, c.SnapshotsInstalled)

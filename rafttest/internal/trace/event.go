@@ -135,7 +135,8 @@ func (e *Event) String() string {
 	case e.Kind <= GoroutineEnded:
 		return fmt.Sprintf("goroutine %d of %s %s", e.Goroutine, e.formatMember(), phrases[e.Kind]+e.Value)
 	case e.Kind == Unanswered:
-		return fmt.Sprintf("member %d has not replied to one %s, got at %s", e.Member, e.Value, FormatTime(e.Since))
+		return fmt.Sprintf("member %d has not replied to one %s, received at "+
+			"%s", e.Member, e.Value, FormatTime(e.Since))
 	case e.Kind == ClientReturned:
 		return fmt.Sprintf("client %s, called at %s", e.Value, FormatTime(e.Since))
 	default:
@@ -171,13 +172,13 @@ func (e *Event) formatAction() string {
 	case Paused:
 		return "has a goroutine paused until " + FormatTime(e.Until)
 	case Proposed:
-		return fmt.Sprintf("answers the command %q with index %d, term %d and true", x.Command, x.Index, x.Term)
+		return fmt.Sprintf("accepts the command %q, returning index %d and term %d", x.Command, x.Index, x.Term)
 	case ClaimedLeadership:
-		return fmt.Sprintf("is asked for its state, and returns term %d and true", x.Term)
+		return fmt.Sprintf("reports that it is the leader of term %d", x.Term)
 	case Applied:
 		return fmt.Sprintf("applies %q with index %d", markup.Clip(x.Command, 80), x.Index)
 	case SnapshotTaken:
-		return fmt.Sprintf("gets a snapshot of index %d from its state machine, as it applies that entry", x.Index)
+		return fmt.Sprintf("gets a snapshot of index %d from its state machine while applying that entry", x.Index)
 	case SnapshotApplied:
 		return fmt.Sprintf("applies %s with index %d", e.Value, x.Index)
 	default:

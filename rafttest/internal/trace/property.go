@@ -45,131 +45,135 @@ type Definition struct {
 // Properties defines each property. Figures and sections are those of the Raft paper.
 var Properties = map[Property]Definition{
 	ElectionSafety: {
-		Statement: "In a term, only one member acts as leader, by sending AppendEntries or InstallSnapshot, or by " +
-			"saying that it leads (Figure 3).",
-		UsualCauses: "A vote is cleared within a term, or lost in a restart. A late reply counts for a later " +
-			"election. A goroutine of a former leader reads the new term, and sends without checking its " +
-			"role under the same lock.",
+		Statement: "Only one member may act as leader in a term, whether by sending AppendEntries or InstallSnapshot " +
+			"or by reporting that it leads (Figure 3).",
+		UsualCauses: "A vote is cleared within a term or lost in a restart. A late reply is counted in a later " +
+			"election. A former leader's goroutine reads the new term and sends a request without checking its role " +
+			"under the same lock.",
 	},
 	LogMatching: {
-		Statement: "If two requests carry an entry with the same index and term, it has the same command in both, " +
-			"and the entry that they carry before it has the same term (Figure 3).",
+		Statement: "If two requests carry an entry with the same index and term, they must agree on its command and " +
+			"on the term of the entry before it (Figure 3).",
 		UsualCauses: "A request shares its entries with the log instead of copying them, or its fields are read " +
-			"under different locks. An index is off after a snapshot. A follower keeps a conflicting entry.",
+			"without holding the lock throughout. An index is off after a snapshot. A follower keeps a conflicting " +
+			"entry.",
 	},
 	LeaderCompleteness: {
-		Statement: "Once a command is applied, no leader of a later term sends or accepts another one for its " +
-			"index (Figure 3).",
-		UsualCauses: "An entry is committed too early. A follower loses entries that it has acknowledged, to a late " +
-			"AppendEntries, a snapshot or a restart. A voter compares logs wrongly. An index is off after a snapshot.",
+		Statement: "Once a command is applied, no leader of a later term may send or accept a different command at " +
+			"its index (Figure 3).",
+		UsualCauses: "An entry is committed too early. A late AppendEntries, a snapshot, or a restart makes a " +
+			"follower lose entries it has acknowledged. A voter compares logs incorrectly. An index is off after a " +
+			"snapshot.",
 	},
 	StateMachineSafety: {
-		Statement: "All members apply the same command at an index, and a snapshot holds the commands up to its " +
-			"index (Figure 3).",
-		UsualCauses: "A follower raises commitIndex beyond what a request has confirmed, or keeps a conflicting " +
-			"entry. A leader commits too early. A position in the log, or the bytes of a snapshot, are " +
-			"outdated after an unlock or a restart.",
+		Statement: "All members must apply the same command at each index, and a snapshot must contain the commands " +
+			"up to its index (Figure 3).",
+		UsualCauses: "A follower raises commitIndex beyond what a request has confirmed, or it keeps a conflicting " +
+			"entry. A leader commits too early. A log position or a snapshot's data is out of date after an unlock " +
+			"or a restart.",
 	},
 	ApplyOrder: {
-		Statement: "From its start or a snapshot on, a member applies each command once, in the order of the log, " +
-			"and no snapshot of an earlier index (Figure 2).",
-		UsualCauses: "Several goroutines apply entries or snapshots. lastApplied moves backward, or is not set by a " +
-			"snapshot or a restart. The snapshot or its index is not saved with the state in one step, or not " +
+		Statement: "After starting or applying a snapshot, a member must apply each later command once, in log " +
+			"order, and never apply an older snapshot (Figure 2).",
+		UsualCauses: "Several goroutines apply entries or snapshots. lastApplied moves backward or isn't set after a " +
+			"snapshot or a restart. The snapshot or its index isn't saved atomically with the state, or it isn't " +
 			"restored. A late InstallSnapshot is accepted.",
 	},
 	AppliedOnce: {
-		Statement:   "A command that was proposed once is applied at one index.",
-		UsualCauses: "A follower appends the entries of a repeated request again. An index is off after a snapshot.",
+		Statement: "A command that was proposed once must be applied at only one index.",
+		UsualCauses: "A follower appends the same entries again when a request is duplicated. An index is off after " +
+			"a snapshot.",
 	},
 	Index: {
-		Statement: "A member that accepts a command returns an index that is new in its term. If the command is " +
-			"committed, it is applied at that index.",
-		UsualCauses: "The result is computed before the append, or under another lock. An index is off after a " +
-			"snapshot or a restart. A follower appends at the end of its log, not after prevLogIndex.",
+		Statement: "When a member accepts a command, it must return an index that it hasn't used in that term. If " +
+			"the command is committed, it must be applied at that index.",
+		UsualCauses: "The index is computed before the append or without holding the lock throughout. An index is " +
+			"off after a snapshot or a restart. A follower appends to the end of its log instead of after " +
+			"prevLogIndex.",
 	},
 	LeaderTerm: {
-		Statement:   "A member that accepts a command returns a term in which it has sent RequestVote.",
-		UsualCauses: "A leader's term is raised, by a message or a late election, but it keeps its role.",
+		Statement:   "When a member accepts a command, it must return a term in which it has sent RequestVote.",
+		UsualCauses: "A message or a late election raises a leader's term, but the leader doesn't step down.",
 	},
 	Linearizability: {
-		Statement: "Each operation of a client takes effect once, between its call and its return (section 8).",
-		UsualCauses: "A repeated request is applied again, or a snapshot lacks the table of such requests. A read " +
-			"bypasses the log. A server responds before the entry is applied, or when another one is " +
-			"applied at its index.",
+		Statement: "Each client operation must take effect once, between its call and its return (section 8).",
+		UsualCauses: "A retried request is applied again, or snapshots omit the table that detects duplicates. A " +
+			"read bypasses the log. A server responds before its entry is applied, or after a different entry is " +
+			"applied at that index.",
 	},
 	Liveness: {
-		Statement: "While a majority runs and can communicate, a leader is elected, and all running members " +
-			"apply new commands, even if old requests arrive again. Unless something is blocked, the events are the " +
-			"last of their kind at each member, however old.",
-		UsualCauses: "A mutex is held during an RPC or a send on a channel. The election timer is not restarted, or " +
-			"is reset by rejected requests. nextIndex is stuck at a rejection or a snapshot. The goroutine " +
-			"that applies is not woken.",
+		Statement: "As long as a majority is running and connected, a leader must be elected and all running members " +
+			"must apply new commands, even if old requests are redelivered. Unless something is blocked, the events " +
+			"below are each member's most recent of each kind, however old.",
+		UsualCauses: "A mutex is held during an RPC or a channel send. The election timer isn't restarted, or " +
+			"rejected requests reset it. nextIndex gets stuck after a rejection or a snapshot. The goroutine that " +
+			"applies entries isn't woken up.",
 	},
 	ClientProgress: {
-		Statement: "While a majority runs and can communicate, each operation of a client returns. The events have " +
-			"the oldest unfinished one, its last request, and the last reply of each member to it.",
-		UsualCauses: "A clerk reuses a reply, in which gob leaves old values, or it does not try every server. A " +
-			"server does not answer a repeated request, or waits forever for an entry that was replaced. The " +
-			"goroutine that applies is blocked. If nothing is committed, test the Raft alone.",
+		Statement: "As long as a majority is running and connected, every client operation must return. The events " +
+			"below show the oldest unfinished operation, its last request, and each member's last reply.",
+		UsualCauses: "A clerk reuses a reply struct, in which gob leaves old values, or it doesn't try every server. " +
+			"A server ignores a retried request or waits forever for an entry that was replaced. The goroutine that " +
+			"applies entries is blocked. If nothing is being committed, test the Raft by itself.",
 	},
 	NoDeadlock: {
-		Statement: "Each mutex is unlocked again.",
-		UsualCauses: "A return skips the Unlock. A method that locks calls another that does, perhaps through the " +
-			"state machine, which may call Snapshot. Two mutexes are locked in different orders.",
+		Statement: "Every locked mutex must eventually be unlocked.",
+		UsualCauses: "A return skips the Unlock. A method that holds the lock calls another that takes it, perhaps " +
+			"through the state machine, which can call Snapshot. Two mutexes are locked in different orders.",
 	},
 	NoPanic: {
-		Statement: "The program neither panics nor exits.",
-		UsualCauses: "An index from a late message, or from before an unlock, is outside the log after a snapshot or " +
-			"a truncation. nextIndex and matchIndex are left over from an earlier term.",
+		Statement: "The program must not panic or exit.",
+		UsualCauses: "An index that came from a late message or was read before an unlock is no longer in the log " +
+			"because of a snapshot or a truncation. nextIndex and matchIndex are left over from an earlier term.",
 	},
 	NoDataRace: {
-		Statement:   "No goroutine writes a variable while another one uses it.",
+		Statement:   "No goroutine may write a variable while another is using it.",
 		UsualCauses: "A field is read without the lock. A request shares its entries with the log.",
 	},
 	SingleVote: {
 		IsRule:      true,
-		Statement:   "In a term, a member votes for one candidate, and a candidate for itself.",
-		UsualCauses: "votedFor is cleared although the term is the same, or it is not saved or not restored.",
+		Statement:   "A member may vote for only one candidate per term, and a candidate's vote goes to itself.",
+		UsualCauses: "votedFor is cleared although the term hasn't changed, or it isn't saved and restored.",
 	},
 	CurrentTerm: {
 		IsRule: true,
-		Statement: "A reply has its sender's term, which never decreases, not even in a restart. A request of an " +
-			"earlier term is rejected.",
-		UsualCauses: "A term is adopted without a comparison with the current one, or it is not saved or not " +
-			"restored.",
+		Statement: "A reply must carry its sender's term, which never decreases, even across a restart. A request " +
+			"from an earlier term must be rejected.",
+		UsualCauses: "A term is adopted without comparing it with the current one, or it isn't saved and restored.",
 	},
 	MajorityVotes: {
 		IsRule: true,
-		Statement: "A member acts as leader of a term only with the votes of a majority in it. The events show " +
-			"every vote that it received for that term.",
-		UsualCauses: "A late reply counts for a later election. A goroutine sends, or becomes leader, without " +
-			"checking its term and role again.",
+		Statement: "A member may act as leader only after a majority has voted for it in that term. The events below " +
+			"show every vote it received for the term.",
+		UsualCauses: "A late reply is counted in a later election. A goroutine sends a request or becomes leader " +
+			"without rechecking its term and role.",
 	},
 	KeptEntries: {
 		IsRule: true,
-		Statement: "A member neither sends nor grants a RequestVote whose last entry is older than one that it has " +
-			"acknowledged, sent or applied, unless a later leader replaced them.",
-		UsualCauses: "A follower replies with success but does not store or save the entries. A late request or a " +
-			"snapshot truncates its log, or leaves conflicting entries at its end. A voter compares logs wrongly.",
+		Statement: "A member must not send or grant a RequestVote whose last entry is older than an entry it has " +
+			"acknowledged, sent, or applied, unless a later leader has replaced that entry.",
+		UsualCauses: "A follower reports success without storing or saving the entries. A late request or a snapshot " +
+			"truncates its log or leaves conflicting entries at the end. A voter compares logs incorrectly.",
 	},
 	EntryTerms: {
 		IsRule: true,
-		Statement: "Messages agree on the term at an index that is applied, acknowledged, or followed by the same " +
-			"entry. An entry's term is at most that of a request that carries it.",
-		UsualCauses: "A request shares its entries with the log, or its term is from before an unlock. The term of a " +
-			"snapshot's last entry is not stored, or is taken from elsewhere. A follower keeps a conflicting entry.",
+		Statement: "Messages must agree on the term of any entry that has been applied, acknowledged, or followed by " +
+			"the same entry. An entry's term can't be higher than the term of the request that carries it.",
+		UsualCauses: "A request shares its entries with the log, or its term was read before an unlock. The term of " +
+			"a snapshot's last entry isn't stored or comes from the wrong place. A follower keeps a conflicting entry.",
 	},
 	LeaderCommit: {
 		IsRule: true,
-		Statement: "A leader commits only up to an entry of its own term that a majority has acknowledged (see " +
-			"also Figure 8). The events include each follower's highest confirmed AppendEntries of that term.",
-		UsualCauses: "The term of the entry is not checked. matchIndex is set from the log instead of the request, " +
-			"by a reply of an earlier term, or not reset after an election.",
+		Statement: "A leader may advance commitIndex only to an entry from its own term that a majority has " +
+			"acknowledged (see also Figure 8). The events below include the highest AppendEntries that each follower " +
+			"confirmed in that term.",
+		UsualCauses: "The entry's term isn't checked. matchIndex is set from the log instead of the request, is set " +
+			"by a reply from an earlier term, or isn't reset after an election.",
 	},
 	FollowerCommit: {
 		IsRule: true,
-		Statement: "A follower applies an entry only if one request both reaches its index and commits it, or " +
-			"if it was allowed to commit it as leader.",
-		UsualCauses: "commitIndex is limited by the end of the log, instead of by the last entry of the request.",
+		Statement: "A follower may apply an entry only if a single request both confirms the log up to that entry " +
+			"and marks it as committed, or if the member was entitled to commit it while it was leader.",
+		UsualCauses: "commitIndex is capped at the end of the log instead of at the request's last entry.",
 	},
 }

@@ -90,7 +90,7 @@ var programs = map[string]struct {
 	"panics": {func(*testing.T) {
 		startCluster().send(0, 7)
 		panic("no entry")
-	}, `panics: no entry.*Raft.Probe{Index:7}.*To repeat it.*--- FAIL`},
+	}, `panics: no entry.*Raft.Probe{Index:7}.*To reproduce.*--- FAIL`},
 	"exits":              {func(*testing.T) { os.Exit(0) }, `the process ends.*--- FAIL`},
 	"fails in a subtest": {func(t *testing.T) { t.Run("sub", (*testing.T).FailNow) }, `fails with seed 0.*--- FAIL`},
 	"deadlocks": {func(*testing.T) {
@@ -153,7 +153,7 @@ func TestUnfinishedRuns(t *testing.T) {
 
 	wants := map[string]string{
 		"polls":             `no verdict.*slowed down.*Warning: course_test.go`,
-		"fails and polls":   `did not end within.*no agreement.*To repeat it`,
+		"fails and polls":   `did not end within.*no agreement.*To reproduce`,
 		"stalls with turns": `schedules were not explored.*--- PASS`,
 	}
 	if runtime.GOOS != "windows" { // it has no signals
@@ -202,7 +202,7 @@ func TestRareFailureRepeats(t *testing.T) {
 	}
 
 	output := runProgram(t, "rare", "-castaway.seeds=200")
-	report := regexp.MustCompile(`(?s)(order \[.*?]).*To repeat it.*(-castaway.seed=[1-9]\d*)`)
+	report := regexp.MustCompile(`(?s)(order \[.*?]).*To reproduce.*(-castaway.seed=[1-9]\d*)`)
 	found := report.FindStringSubmatch(output)
 	if found == nil {
 		t.Fatal(output)

@@ -154,7 +154,7 @@ func TestUnrepeatableRun(t *testing.T) {
 	child := exec.Command(os.Args[0], "-test.run=^TestUnrepeatableRun$", "-castaway.shrink-for=0")
 	child.Env = append(os.Environ(), env+"="+filepath.Join(t.TempDir(), "marker"), "TMPDIR="+t.TempDir())
 	output, err := child.CombinedOutput()
-	if err == nil || !regexp.MustCompile(`(?s) down\n.*did not repeat.*To try it again`).Match(output) {
+	if err == nil || !regexp.MustCompile(`(?s) down\n.*did not reproduce.*To try it again`).Match(output) {
 		t.Errorf("got the error %v and the output:\n%s", err, output)
 	}
 }

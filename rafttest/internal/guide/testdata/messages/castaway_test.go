@@ -10,7 +10,7 @@ import (
 
 func TestCastaway(t *testing.T) { rafttest.Run(t, start) }
 
-// start starts a member. After a crash, it starts it again, with what it has saved.
+// start starts a member. It is called again after each crash and restores the saved state.
 func start(node *rafttest.Node) rafttest.Raft {
 	applied := make(chan Entry)
 	go func() {
