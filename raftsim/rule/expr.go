@@ -196,7 +196,7 @@ func (p *parser) group(end string) (*expr, error) {
 		}
 		items = append(items, item)
 		if len(items) > 1 && (item.Type != items[0].Type || item.Type == listType) {
-			return nil, errors.New("a list needs values of the same kind, and can't contain a list")
+			return nil, errors.New("a list needs values of the same kind and can't contain another list")
 		}
 	}
 

@@ -119,7 +119,7 @@ func (p *parser) apply(spelling string, operands ...*expr) (*expr, error) {
 	}
 	for _, operand := range []*expr{a, b} {
 		if operand.Type != needed {
-			return operand, fmt.Errorf("%s needs %s here, but gets %s", spelling, needed, operand.Type)
+			return operand, fmt.Errorf("%s needs %s here, but found %s", spelling, needed, operand.Type)
 		}
 	}
 
@@ -139,7 +139,7 @@ func (p *parser) apply(spelling string, operands ...*expr) (*expr, error) {
 // contains compiles "a in b" or "a not in b". Like a subject, a must be a variable, because it is evaluated repeatedly.
 func (p *parser) contains(operator string, a, b *expr) (*expr, error) {
 	if !a.isVariable || !b.isListOf(a.Type) {
-		return b, errors.New("in needs a variable before it, and a list of its values after it, as in x in (a, b)")
+		return b, errors.New("in needs a variable before it and a list of values after it, as in x in (a, b)")
 	}
 
 	found := constant(Condition, 0)
@@ -156,7 +156,7 @@ func (p *parser) contains(operator string, a, b *expr) (*expr, error) {
 // compareLists compiles a comparison in which the first items that differ decide, as in Python.
 func (p *parser) compareLists(spelling string, a, b *expr) (*expr, error) {
 	if !a.isListOf(Number) || !b.isListOf(Number) || len(a.items) != len(b.items) {
-		return b, errors.New(spelling + " needs two lists of equally many numbers")
+		return b, errors.New(spelling + " needs two lists of numbers that have the same length")
 	}
 	order := &expr{Type: Number, eval: func(x Arguments) fraction {
 		for i, item := range a.items {
@@ -172,7 +172,7 @@ func (p *parser) compareLists(spelling string, a, b *expr) (*expr, error) {
 // choose compiles "condition ? a : b". The keyword is what the text has instead of the question mark.
 func choose(keyword string, condition, a, b *expr) (*expr, error) {
 	if condition.Type != Condition || a.Type != b.Type || a.Type == listType {
-		return a, errors.New(keyword + " needs a condition, and two values of the same kind")
+		return a, errors.New(keyword + " needs a condition and two values of the same kind")
 	}
 	return &expr{Type: a.Type, isFractional: a.isFractional || b.isFractional, eval: func(x Arguments) fraction {
 		if condition.wholeValue(x) != 0 {

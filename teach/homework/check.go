@@ -68,7 +68,7 @@ func Check(task, run *scenario.Scenario, afterStep func(*raftsim.World)) Result 
 	for i, result := range results {
 		reason := "not reached: " + goals[i].Text + " (exactly: " + goals[i].Steps() + ")"
 		if result.Reached && result.At > task.Length() && isReachedByWaiting(task, run.Length(), i) {
-			reason = "it is reached just by waiting: reach it within " + task.Length().String()
+			reason = "the goal is reached just by waiting: reach it within " + task.Length().String()
 		} else if result.Reached {
 			reason = objection(run, w, i)
 		}
@@ -82,7 +82,7 @@ func Check(task, run *scenario.Scenario, afterStep func(*raftsim.World)) Result 
 	if unneeded := unneededActions(task, run, results); len(unneeded) > MaxUnneeded {
 		clear(r.Earned)
 		r.Reason = fmt.Sprintf(
-			"more than %d of its actions make no difference, such as %q: keep only those that matter",
+			"more than %d of the run's actions make no difference, such as %q: keep only those that matter",
 			MaxUnneeded, unneeded[0])
 	}
 	return r
@@ -141,7 +141,7 @@ func objection(run *scenario.Scenario, w *raftsim.World, goal int) string {
 	if v := w.Violation(); needsViolation && v != nil && v.Property == "Liveness" {
 		// The student chooses the deadline, and could put it between the recovery times with and without the bug.
 		if !g.Requires("violated " + v.Property) {
-			return "the cluster only missed a deadline for recovering: violate a safety property"
+			return "the cluster only missed a recovery deadline: make it violate a safety property"
 		}
 		if slices.ContainsFunc(run.Config().Schedule, isShortSettle) {
 			return "settle must give the cluster at least " + minSettleTime.String() + " to recover"

@@ -11,7 +11,7 @@ import (
 // clients, bug, seed and goals. The student may add actions and change the length.
 func mismatch(task, run *scenario.Scenario) string {
 	if !slices.Equal(goalConditions(task), goalConditions(run)) {
-		return "its goals are not those of the task"
+		return "this run's goals differ from the task's"
 	}
 
 	wanted, wantedActions := canonicalLines(task)
@@ -27,10 +27,10 @@ func mismatch(task, run *scenario.Scenario) string {
 		}
 	}
 	if task.Config().Seed != run.Config().Seed { // with `benign` the seed has no line, but it still names the student
-		return "its seed is not that of the task"
+		return "this run's seed differs from the task's"
 	}
 	if !slices.EqualFunc(wanted, found, scenario.Statement.Equal) { // random choices depend on the position of a client
-		return "its clients or pins are not in the order of the task"
+		return "this run lists its clients or pins in a different order than the task"
 	}
 
 	// The task's actions must be among those of the run, in the same order.

@@ -31,8 +31,8 @@ const (
 const HistoryTitle = "How these logs arise"
 
 // Assumptions says what the answers rest on.
-const Assumptions = "These answers assume the paper’s rules and fixed members, " +
-	"that the next election finds the logs as drawn, and that no earlier leader is still at work."
+const Assumptions = "These answers assume that the cluster follows the paper’s rules with a fixed set of members, " +
+	"that the logs don’t change before the next election, and that no earlier leader is still active."
 
 // Statement is a short answer, and the reason for it.
 type Statement struct {
@@ -54,18 +54,18 @@ func (s *Solution) DescribePossible() Statement {
 
 // WhyNoFuture says why s answers neither WinnersQuestion nor SafeQuestion, or returns "".
 func (s *Solution) WhyNoFuture() string {
-	const questions = "Who can win, and what is safe? "
+	const questions = "Who can win an election, and which entries are safe? "
 	switch {
 	case s.Reason != nil:
-		return questions + "That is answered once the logs are possible."
+		return questions + "Those questions apply only to logs that can occur."
 	case !s.HasFuture():
 		return questions + "That depends on the logs that are not shown."
 	}
 	return ""
 }
 
-const votingRule = "A member refuses if its own log is newer: " +
-	"it ends in a later term, or in the same term and is longer."
+const votingRule = "A member refuses to vote if its own log is newer than the candidate’s, meaning that it ends in a " +
+	"later term, or ends in the same term and is longer."
 
 // DescribeWinners answers WinnersQuestion. s must have a future.
 func (s *Solution) DescribeWinners() Statement {
@@ -82,9 +82,9 @@ func (s *Solution) DescribeSafe() Statement {
 	case 0:
 		return Statement{"None.", "No entry is in the log of every member that can become a leader."}
 	case 1:
-		d = Statement{"Only #1", "Every future leader will have it, committed yet or not."}
+		d = Statement{"Only #1", "Every future leader will have it, committed or not."}
 	default:
-		d = Statement{fmt.Sprint("#1 to #", len(s.Safe)), "Every future leader will have them, committed yet or not."}
+		d = Statement{fmt.Sprint("#1 to #", len(s.Safe)), "Every future leader will have them, committed or not."}
 	}
 
 	// If some log has other entries at those indexes, say whose are meant.
@@ -95,7 +95,7 @@ func (s *Solution) DescribeSafe() Statement {
 	d.Claim += "."
 
 	if later := s.laterWinners(); len(later) > 0 {
-		d.Why += fmt.Sprintf(" %s can become such a leader in a later election.", listMembers(later))
+		d.Why += fmt.Sprintf(" That includes %s, which could win a later election.", listMembers(later))
 	}
 	return d
 }
@@ -108,8 +108,8 @@ func (s *Solution) DescribeCommit() string {
 
 	leader := Name(s.Leader)
 	if s.Committable == "" {
-		return fmt.Sprintf("%s may commit nothing by counting copies, because no entry of its own term %d is on a "+
-			"majority.", leader, s.Term)
+		return fmt.Sprintf("%s can’t commit anything by counting copies, because no entry from its own term %d is on "+
+			"a majority.", leader, s.Term)
 	}
 	return fmt.Sprintf("%s may commit up to #%d, because that entry is from its own term %d and %d of %d members "+
 		"store it.", leader, len(s.Committable), s.Term, len(holdersOf(s.Logs, s.Committable)), len(s.Logs))
@@ -134,17 +134,17 @@ func (s *Solution) DescribeMember(member int) Statement {
 	}
 
 	if s.IsWinner(member) {
-		why := fmt.Sprintf("%s It can get the votes of %s, its own included.", ownLog, listMembers(s.Voters(member)))
+		why := fmt.Sprintf("%s Counting its own, it can get the votes of %s.", ownLog, listMembers(s.Voters(member)))
 		if len(refusers) == 0 {
 			why = ownLog + " Nobody has a newer one."
 		}
 		return Statement{name + " can win.", why}
 	}
 
-	why := fmt.Sprintf("%s %s have newer logs, and refuse. %s",
+	why := fmt.Sprintf("%s %s have newer logs and refuse to vote for it. %s",
 		ownLog, listMembers(refusers), describeVotesLeft(len(refusers), len(s.Logs)))
 	if s.canEverLead(member) {
-		why += " It can win later, once a leader has made other logs older."
+		why += " It can win later if a leader first overwrites other logs with older entries."
 	}
 	return Statement{name + " can’t win the next election.", why}
 }
@@ -171,8 +171,8 @@ func (s *Solution) DescribeEntry(c Cell) Statement {
 	case Safe:
 		why := "Every member has it."
 		if len(holders) < len(s.Logs) {
-			why = "Only " + leaders + " can ever win with their present logs, and they have it. A candidate without " +
-				"it has an older log than theirs, so they refuse, and the others are no majority."
+			why = "Only " + leaders + " can ever win with their present logs, and they have it. They won’t vote for " +
+				"a candidate without it, whose log is older than theirs, and the other members aren’t a majority."
 		}
 		if s.Leader != Nobody && !s.Committable.has(entry) {
 			why += fmt.Sprintf(" Even so, %s can’t commit it by counting copies until an entry of term %d is on a "+
@@ -181,12 +181,12 @@ func (s *Solution) DescribeEntry(c Cell) Statement {
 		return Statement{name + " is safe.", why}
 	case Open:
 		rival := s.Overwriter(c)
-		why := Name(rival) + " lacks it, and can win."
+		why := Name(rival) + " lacks it and can win."
 		if !s.IsWinner(rival) {
-			why = Name(rival) + " lacks it, and can win a later election."
+			why = Name(rival) + " lacks it and can win a later election."
 		}
 		if len(holders) >= majorityOf(len(s.Logs)) {
-			why = fmt.Sprintf("%d of %d store it, but %s", len(holders), len(s.Logs), why)
+			why = fmt.Sprintf("%d of %d members store it, but %s", len(holders), len(s.Logs), why)
 		}
 		return Statement{name + " can still be lost.", why}
 	default:
@@ -194,7 +194,7 @@ func (s *Solution) DescribeEntry(c Cell) Statement {
 		verb := english.Plural(len(holders), "has", "have")
 		return Statement{
 			name + " can never be committed.",
-			fmt.Sprintf("Only %s %s it, and can’t win with it: %s have newer logs, and refuse. "+
+			fmt.Sprintf("Only %s %s it and can’t win with it, because %s have newer logs and refuse to vote. "+
 				"No leader can make those logs old enough to change that.", listMembers(holders), verb, leaders),
 		}
 	}
@@ -209,14 +209,14 @@ func (s *Solution) DescribeFuture(member int, cell *Cell) (title, introduction s
 	}
 
 	if !s.IsWinner(member) {
-		introduction = "It can’t win now. But " + olderLogs
+		introduction = "It can’t win now, but " + olderLogs
 	}
 	conclusion = Statement{Name(member) + " has won.", "All members now have its log."}
 	return "How " + Name(member) + " wins", introduction, conclusion
 }
 
 // olderLogs is the reason why a member that can't win the next election may win a later one.
-const olderLogs = "a leader can make a follower’s log older."
+const olderLogs = "a leader can make a follower’s log older by overwriting entries."
 
 // describeFutureOfEntry is DescribeFuture for a cell that has an entry.
 func (s *Solution) describeFutureOfEntry(member int, cell Cell) (title, introduction string, conclusion Statement) {
@@ -231,12 +231,12 @@ func (s *Solution) describeFutureOfEntry(member int, cell Cell) (title, introduc
 	}
 
 	if !s.IsWinner(member) {
-		introduction += " " + Name(member) + " lacks it, and can’t win now. But " + olderLogs
+		introduction += " " + Name(member) + " lacks it and can’t win now, but " + olderLogs
 	} else if copies >= majorityOf(len(s.Logs)) {
-		introduction += " That is a majority, but " + Name(member) + " has a newer log than some of them, and gets " +
-			"their votes. This is why a leader counts copies only for entries of its own term."
+		introduction += " That is a majority, but " + Name(member) + " has a newer log than some of them and gets " +
+			"their votes. This is why a leader counts copies only for entries from its own term."
 	}
-	conclusion = Statement{name + " is in no log any more.", "So it can’t have been committed."}
+	conclusion = Statement{name + " is gone from every log.", "That means it can’t have been committed."}
 	return "How " + name + " is lost", introduction, conclusion
 }
 
@@ -290,7 +290,7 @@ func (s Step) Describe(before []Log) string {
 	return strings.Join(sentences, " ")
 }
 
-// describeLeader returns a sentence such as "S1 wins term 2 with 3 votes, and writes #2 to #4."
+// describeLeader returns a sentence such as "S1 wins term 2 with 3 votes and writes #2 to #4."
 func (s Step) describeLeader(before []Log) string {
 	text := fmt.Sprintf("%s wins term %d", Name(s.Leader), s.Term)
 	if votes := len(s.Voters(before)); votes < len(before) {
@@ -300,9 +300,9 @@ func (s Step) describeLeader(before []Log) string {
 	firstWritten := len(before[s.Leader]) + 1
 	last := len(s.Logs[s.Leader])
 	if firstWritten == last {
-		text += fmt.Sprint(", and writes #", firstWritten)
+		text += fmt.Sprint(" and writes #", firstWritten)
 	} else if firstWritten < last {
-		text += fmt.Sprintf(", and writes #%d to #%d", firstWritten, last)
+		text += fmt.Sprintf(" and writes #%d to #%d", firstWritten, last)
 	}
 	return text + "."
 }
@@ -324,12 +324,12 @@ func (s Step) describeCopies(followers []int) string {
 // DescribeElection says why the leader of s has won, given the logs before it.
 func (s Step) DescribeElection(before []Log) string {
 	own := before[s.Leader]
-	text := fmt.Sprintf("%s asked with %s.", Name(s.Leader), describeLog(own))
+	text := fmt.Sprintf("%s ran for election with %s.", Name(s.Leader), describeLog(own))
 	refusers := refusersOf(before, own)
 	if len(refusers) == 0 {
 		return text + " Nobody had a newer one."
 	}
-	return fmt.Sprintf("%s %s had %s, but %d of %d are a majority.", text, listMembers(refusers),
+	return fmt.Sprintf("%s %s had %s, but %d of %d votes are still a majority.", text, listMembers(refusers),
 		english.Plural(len(refusers), "a newer log", "newer logs"), len(before)-len(refusers), len(before))
 }
 

@@ -32,7 +32,7 @@ func (t *Table) describeLostElection(e *LostElection) []string {
 
 	votes := countVotes(e.Refusals)
 	return append(sentences,
-		fmt.Sprintf("So at least %d different members refused. %s", votes, describeVotesLeft(votes, len(t.Logs))))
+		fmt.Sprintf("In all, at least %d different members refused. %s", votes, describeVotesLeft(votes, len(t.Logs))))
 }
 
 func (e *LostElection) refusalsWith(p proof) []Refusal {
@@ -118,6 +118,6 @@ func (t *Table) nameLeader(term int) string {
 }
 
 func describeVotesLeft(refusals, members int) string {
-	return fmt.Sprintf("That leaves only %d of %d votes, and it takes %d.",
+	return fmt.Sprintf("That leaves only %d of %d votes, and winning takes %d.",
 		members-refusals, members, majorityOf(members))
 }

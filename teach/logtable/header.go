@@ -107,7 +107,7 @@ func parseHeader(header row) (omitted Log, err error) {
 		first, _ = strconv.Atoi(words[0])
 	}
 	if first < 1 || first > MaxEntries {
-		return "", fmt.Errorf("the header must have consecutive indexes, of which the first is 1 to %d: found %.40q",
+		return "", fmt.Errorf("the header must have consecutive indexes, starting between 1 and %d: found %.40q",
 			MaxEntries, strings.Join(header.words(), " "))
 	}
 	if first > 1 && header.hasGap() { // the entries in the unnumbered column would be shifted

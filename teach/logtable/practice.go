@@ -134,7 +134,7 @@ func (p Position) Check(a Attempt) Feedback {
 
 	switch {
 	case f.Wrong.Winners && namesNonMember:
-		f.Statement = Statement{"That is no member.", fmt.Sprintf("The members are S1 to S%d.", len(p.Logs))}
+		f.Statement = Statement{"There is no such member.", fmt.Sprintf("The members are S1 to S%d.", len(p.Logs))}
 	case f.Wrong.Winners:
 		p.explainWinners(&f, mistaken)
 	case f.Wrong.Safe:
@@ -164,7 +164,7 @@ func (p Position) explainPossible(f *Feedback) {
 	if p.Reason == nil {
 		f.Statement.Claim = "These logs can occur."
 		f.Statement.Why = cmp.Or(p.describeSurprise(),
-			"They differ only because leaders have failed before copying everything. "+
+			"They differ only because leaders failed before they finished copying their entries. "+
 				"The terms never go down, and each term begins after the same entries in all logs.")
 		return
 	}

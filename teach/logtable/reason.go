@@ -51,8 +51,8 @@ func checkOrder(t *Table) *Reason {
 			}
 			return &Reason{Kind: FallingTerm, Cells: cells, Sentences: []string{
 				fmt.Sprintf("In %s, %s follows %s.", nameLogs(holders), nameEntry(l[:i+1]), nameEntry(l[:i])),
-				fmt.Sprintf("So the leader of term %d would have had an entry from a later term than its own.", l[i]),
-				"But a member that hears of a later term stops leading.",
+				fmt.Sprintf("The leader of term %d would have had an entry from a later term than its own.", l[i]),
+				"That can’t happen, because a leader steps down as soon as it hears of a later term.",
 			}}
 		}
 	}
@@ -80,8 +80,8 @@ func checkBeginnings(t *Table) *Reason {
 			}
 			return &Reason{Kind: TwoBeginnings, Cells: slices.Concat(firsts, others), Sentences: []string{
 				fmt.Sprintf("Term %d begins %s.", term, difference),
-				"A term has only one leader, which has only one log.",
-				"A follower stores an entry only if its log is the same as the leader’s up to there.",
+				"But all entries of a term come from the log of its one leader.",
+				"A follower stores such an entry only if its log matches the leader’s up to that point.",
 			}}
 		}
 	}
@@ -97,7 +97,7 @@ func checkLeader(t *Table) *Reason {
 		cells := t.cellsOf(l)
 		return &Reason{Kind: LeaderLacksEntry, Cells: cells, Sentences: []string{
 			fmt.Sprintf("%s leads term %d, so it wrote %s.", Name(t.Leader), t.Term, t.locateEntry(cells)),
-			"But it lacks that entry, and a leader deletes nothing from its log.",
+			"But that entry isn’t in its log, and a leader never deletes its own entries.",
 		}}
 	}
 	return nil

@@ -67,7 +67,7 @@ func splitRows(text string) (rows []row, err error) {
 // splitSingleLine returns the rows of a table such as "1 2 | 1 2 | 1 3".
 func splitSingleLine(line string) (rows []row, err error) {
 	if strings.Contains(line, "|") && strings.Contains(line, ";") {
-		return nil, errors.New("separate the logs with | or with ; but not both")
+		return nil, errors.New("separate the logs with either | or ; but not both")
 	}
 	for text := range strings.SplitSeq(strings.ReplaceAll(line, ";", "|"), "|") {
 		rows = append(rows, row{cells: []string{text}})

@@ -141,7 +141,7 @@ func (t *Table) addRow(r row, omitted Log) error {
 		t.Logs = append(t.Logs, "")
 		return nil
 	case slices.Contains(words, hiddenMark):
-		return errors.New(hiddenMark + " stands for a whole log, so nothing else can be in its row")
+		return errors.New(hiddenMark + " hides a whole log, so nothing else can be in its row")
 	}
 
 	if text, isMarked := strings.CutPrefix(words[len(words)-1], leaderMark); isMarked {
@@ -177,7 +177,7 @@ func parseLog(log Log, words []string) (Log, error) {
 	}
 	if length := len(log) + len(words); length > MaxEntries {
 		return "", fmt.Errorf("a log has at most %d entries, but this one has %d: "+
-			"leave out the first entries, if all logs have them", MaxEntries, length)
+			"leave out the first entries if all logs have them", MaxEntries, length)
 	}
 
 	for _, word := range words {

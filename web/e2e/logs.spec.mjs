@@ -20,7 +20,7 @@ test("an entry of Figure 8 is lost, and the lab plays on from the table", main, 
   await audit(page, "a selected entry");
 
   await button(page, "Lose it").click();
-  await expect(explanation(page)).toContainText("#2 of term 2 is in no log any more.");
+  await expect(explanation(page)).toContainText("#2 of term 2 is gone from every log.");
   await expect(page.locator(".log-table .cell .lost")).toHaveCount(3);
   await audit(page, "a run");
   await page.reload();
@@ -115,12 +115,12 @@ test("on a phone, a wrong answer gets its counterexample", async ({ page }) => {
   await page.goto("logs.html#practice=6&seed=b1");
   const { winners, safe } = await solveShownTable(page);
   for (const name of [...winners, String(safe + 1), "Check"]) await button(page, name).click();
-  await expect(explanation(page)).toContainText(/can still be lost\. \d of 5 store it/);
+  await expect(explanation(page)).toContainText(/can still be lost\. \d of 5 members store it/);
   await audit(page, "a wrong answer");
   await screenshot(page, "logs-practice");
 
   await button(page, "Watch it happen").click();
-  await expect(explanation(page)).toContainText("is in no log any more");
+  await expect(explanation(page)).toContainText("is gone from every log");
   for (const name of ["Back to the table", String(safe), "Check"]) await button(page, name).click();
   await expect(explanation(page)).toContainText("That is right.");
   await button(page, "Next position").click();

@@ -82,7 +82,7 @@ export const winnersQuestion = "Who can win the next election?";
 
 export const safeQuestion = "Which entries are safe?";
 
-export const assumptions = "These answers assume the paper’s rules and fixed members, that the next election finds the logs as drawn, and that no earlier leader is still at work.";
+export const assumptions = "These answers assume that the cluster follows the paper’s rules with a fixed set of members, that the logs don’t change before the next election, and that no earlier leader is still active.";
 
 export const safeMeaning = "safe: can’t be lost";
 
