@@ -13,8 +13,8 @@ import (
 // requests, Watch to watch keys, or Manual to send requests yourself with [World.Send]. Every client also sends the
 // requests that [action.Invoke] schedules for it.
 //
-// Partitions between members do not affect clients, which can reach every member. A connection preserves the order of
-// messages in each direction. It breaks when the member crashes, or on [action.Disconnect].
+// Partitions between members don't affect clients, which can reach every member. A client's connection keeps messages
+// in order in each direction, and it breaks when the member crashes or on [action.Disconnect].
 type Client struct {
 	// Name identifies the client. It must be unique and have no spaces. A name such as "A/2" denotes an additional
 	// connection of client "A", so event filters for "A" also match it.
@@ -36,14 +36,14 @@ type Client struct {
 	// Timeout is how long the client waits for a response before it treats the request's outcome as unknown. There is
 	// no default: Timeout must be positive, and at most one hour.
 	Timeout unit.Time
-	// Retries is how often the client repeats a request after a timeout, a broken connection or a temporary refusal, as
-	// client libraries do. Each attempt has its own timeout, and the pauses between them become longer. The client
-	// repeats a request only if Rules.Client allows it. In the history, all attempts are one operation.
+	// Retries is how many times the client resends a request after a timeout, a broken connection, or a temporary
+	// refusal, as client libraries do. Each attempt has its own timeout, with increasing pauses in between. The client
+	// retries only if Rules.Client allows it, and the history records all attempts as one operation.
 	Retries int
 }
 
-// ClientRules holds the functions that decide when a client may retry a request, and when it must reread watched keys.
-// A test can replace one to inject a bug.
+// ClientRules holds the functions that decide when a client may retry a request and when it must reread watched keys. A
+// test can replace one to inject a bug.
 type ClientRules struct {
 	// MayRetry reports whether request r may be resent after outcome o. The standard rule allows it only for reads
 	// and refused requests, because a write with an unknown outcome could take effect twice.

@@ -32,8 +32,8 @@ const (
 // never is the deadline of a timer that is not set. It is later than any moment of a run.
 const never = unit.Time(1<<63 - 1)
 
-// Config describes a simulation run: cluster, network, disks, clients and faults. Equal Configs give identical runs.
-// The zero value is not valid, so start from [DefaultConfig].
+// Config describes a simulation run: the cluster, network, disks, clients, and faults. Equal Configs produce identical
+// runs. The zero value is not valid, so start from [DefaultConfig].
 type Config struct {
 	// Members is the initial size of the cluster, from 1 to action.MaxMembers. The members are called S1, S2, …
 	Members int
@@ -51,10 +51,10 @@ type Config struct {
 	// OnChoice, if set, is called for each random choice whose value is not 0 (the harmless default). It can be
 	// called more than once for the same choice.
 	OnChoice func(random.Choice)
-	// Options of the Raft core: raft.EtcdOptions() or raft.PaperOptions().
+	// Options selects the optional parts of Raft. Start from raft.EtcdOptions() or raft.PaperOptions().
 	Options raft.Options
 	Rules   Rules
-	// Bug names the known bug that has been injected into Rules, so that a saved run can repeat it, or is "".
+	// Bug names the known bug that was injected into Rules, if any, so that a saved run can reproduce it.
 	Bug string
 	// Batch is the maximum number of entries in one message, from 1 to MaxBatch.
 	Batch int
@@ -76,14 +76,14 @@ type Config struct {
 	// StepBudget limits a member's work in one step, counted in keys, versions or watchers visited. 0 means
 	// [machine.DefaultBudget].
 	StepBudget int
-	// MaxSteps, if positive, limits the number of simulation steps per second of virtual time, to detect endless loops
-	// of messages. A run that exceeds the limit ends with a violation of the property Progress.
+	// MaxSteps, if positive, limits the number of simulation steps per second of virtual time in order to detect
+	// endless message loops. A run that exceeds the limit ends with a Progress violation.
 	MaxSteps int
 	// CorruptCheckTime is the interval at which members' stores are compared with the leader's; 0 disables that. A
 	// comparison that takes longer than the interval is abandoned, so leave time for two round trips.
 	CorruptCheckTime unit.Time
-	// Machine is an optional state machine of the user's own. The cluster replicates it in
-	// addition to the store, and clients access it with kv.CommandRequest.
+	// Machine is an optional state machine that you provide. The cluster replicates it alongside the store, and clients
+	// access it with kv.CommandRequest.
 	Machine machine.StateMachine
 	// Clients lists the simulated clients.
 	Clients []Client
@@ -98,8 +98,8 @@ type Config struct {
 	// SkipInvariants disables each Raft node's internal assertions, so that a run with an injected bug continues
 	// until the bug causes real damage, such as data loss. Cluster-wide safety properties are still checked.
 	SkipInvariants bool
-	// RulesMayPanic reports a panic during a step as a violation of the property StateIsPossible. Set it if Rules
-	// contains a bug that can lead to states for which neither Raft nor the simulator is prepared.
+	// RulesMayPanic reports a panic during a step as a StateIsPossible violation. Set it if Rules contains a bug that
+	// can lead to states that neither Raft nor the simulator is prepared for.
 	RulesMayPanic bool
 }
 
@@ -166,7 +166,7 @@ type Clocks struct {
 
 // Disk holds the latency ranges of each member's simulated disk.
 type Disk struct {
-	// Write is the duration of a write to the page cache, Sync that of an fsync.
+	// Write is how long a write to the page cache takes, and Sync is how long an fsync takes.
 	Write, Sync unit.Range
 }
 
@@ -258,7 +258,7 @@ func (c *Config) Validate() error {
 	return c.validateSchedule()
 }
 
-// ScheduleError says what is wrong with one action of a schedule.
+// ScheduleError reports an invalid action in a schedule.
 type ScheduleError struct {
 	// Index of the action in Config.Schedule.
 	Index int

@@ -1,9 +1,9 @@
-// Package raftsim is a deterministic simulator: it runs a cluster of replicas with its network, disks, clocks and
-// clients in virtual time, in one goroutine. Import it to test a state machine or a client under faults, as the [guide]
-// shows. [github.com/castaway-kv/castaway/fuzz/simtest] runs such a test with many seeds.
+// Package raftsim is a deterministic simulator that runs a cluster of replicas, along with its network, disks, clocks,
+// and clients, in a single goroutine. Use it to test a state machine or a client under faults, as the [guide] shows. To
+// run such a test with many seeds, see [github.com/castaway-kv/castaway/fuzz/simtest].
 //
-// Virtual time is the simulation's own clock. It jumps from one event to the next, so a run never waits for a real
-// timer. Each step of the simulation takes the earliest event from a queue:
+// The simulation runs in virtual time, which jumps from one event to the next, so it never waits for a real timer. Each
+// step takes the earliest event from a queue:
 //
 //	schedule ─┐
 //	clients ──┼─► queue, by (time, sequence) ─► one event ─► replica.Step ─► effects
@@ -12,8 +12,8 @@
 //	                                               ▼
 //	                                trace, hash, safety checks, record
 //
-// A [Config] determines the whole run: every random choice is derived from a seed and a key, times are integers, and
-// nothing depends on the machine. The same Config gives the same [World.Hash] everywhere.
+// A [Config] determines the whole run. Because every random choice is derived from a seed and a key, times are
+// integers, and nothing depends on the machine, the same Config produces the same [World.Hash] everywhere.
 //
 // Start with [DefaultConfig] and [New]. [World.Step] and [World.Run] advance the simulation, [World.Do] injects a
 // fault, and [World.Send] sends a request. [World.Member] and [World.Inspector] show the current state, and
@@ -21,14 +21,14 @@
 //
 // # Faults
 //
-// The [fault model] says which faults the cluster must survive, and which the simulation
-// prevents unless Config.BeyondModel permits them. Raft's safety properties are checked after every step, and the first
-// violation ends the run ([World.Violation]). [action.Settle] ends all faults and checks that the cluster recovers.
+// The [fault model] describes which faults the cluster must survive and which ones the simulation prevents unless
+// Config.BeyondModel is set. Raft's safety properties are checked after every step, and the first violation ends the
+// run (see [World.Violation]). [action.Settle] ends all faults and checks that the cluster recovers.
 //
 // # Clients
 //
-// A [Client] runs a [Workload], watches keys, or sends only manual requests. Clients can reach every member, over
-// connections that preserve the order of messages. [World.Record] holds everything that they have observed.
+// A [Client] runs a [Workload], watches keys, or sends only manual requests. Clients can reach every member over
+// connections that keep messages in order. [World.Record] holds everything they have observed.
 //
 // # Subpackages
 //

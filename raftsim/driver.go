@@ -10,15 +10,15 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/record"
 )
 
-// Driver edits the schedule of a running [World], adds clients to it, and bounds its memory. It is for tools that are
-// built on the simulator, such as package timeline or a long-running server. A test does not need it.
+// Driver edits the schedule of a running [World], adds clients to it, and limits its memory use. It's meant for tools
+// built on the simulator, such as package timeline or a long-running server. Tests don't need it.
 type Driver struct{ world *World }
 
 // Driver returns the controls for editing the schedule, adding clients and bounding memory.
 func (w *World) Driver() Driver { return Driver{w} }
 
-// AddClient adds c to a run in progress. c.Manual must be set, so that c acts only when an action tells it to. Config
-// then includes the client, and still reproduces the run.
+// AddClient adds c to a run in progress. c.Manual must be set so that c acts only when an action tells it to. The
+// client is added to Config, which therefore still reproduces the run.
 func (d Driver) AddClient(c Client) error {
 	w := d.world
 	if !c.Manual {
@@ -59,9 +59,9 @@ func (d Driver) ShareSchedule(schedule []action.Scheduled) {
 // ActionsDone returns how many of the timed actions in Config.Schedule have been executed or skipped.
 func (d Driver) ActionsDone() int { return d.world.actionsDone }
 
-// ForgetActions frees memory by removing the executed actions from Config.Schedule. The Config then no longer
-// reproduces the run. Membership changes are kept, because later actions may refer to the new members. Clock faults are
-// kept, because the check of lease expiry takes them into account.
+// ForgetActions frees memory by removing the executed actions from Config.Schedule, after which the Config no longer
+// reproduces the run. It keeps membership changes, because later actions might refer to the new members, and clock
+// faults, because the lease expiry check takes them into account.
 func (d Driver) ForgetActions() {
 	w := d.world
 	kept := slices.DeleteFunc(slices.Clone(w.config.Schedule[:w.actionsDone]), func(s action.Scheduled) bool {
@@ -88,8 +88,8 @@ func (d Driver) Derive(update func(w *World, before any) any) { d.world.derive =
 // Derived returns the caller-defined value that is recomputed after each step (see Derive), or nil if there is none.
 func (d Driver) Derived() any { return d.world.derived }
 
-// StepCost estimates the CPU cost of the last step, in units of about 250 ns. It counts events and
-// copied bytes instead of measuring time, so that it is the same on every machine.
+// StepCost estimates the CPU cost of the last step, in units of about 250 ns. It counts events and copied bytes instead
+// of measuring time, so the result is the same on every machine.
 func (d Driver) StepCost() int64 {
 	const bytesPerUnit = 64
 	return 1 + int64(len(d.world.events)) + d.world.copiedBytes/bytesPerUnit

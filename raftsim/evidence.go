@@ -21,8 +21,9 @@ const (
 	emptyCell = "-"
 )
 
-// Evidence describes the cluster at the end of the step that violated a property, for example by the members' logs. It
-// returns nil if there is no violation, or nothing to show. Evidence may repeat the run up to that step.
+// Evidence returns tables, such as the members' logs, that describe the cluster at the end of the step that violated a
+// property. It returns nil if there is no violation or nothing to show. It might have to replay the run up to that
+// step.
 func (w *World) Evidence() []trace.Table {
 	v := w.violation
 	if v != nil && w.config.ContinueAfterViolation {

@@ -6,8 +6,8 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// Excuse is a fault that Raft isn't designed to survive, such as a disk that silently loses synced data. A violation
-// that such a fault may have caused is no evidence of a bug.
+// Excuse is a fault that Raft isn't designed to survive, such as a disk that silently loses synced data. If such a
+// fault might have caused a violation, the violation isn't evidence of a bug.
 type Excuse struct {
 	// Fault describes what happened, as in "S3: a value in its store was corrupted".
 	Fault string
@@ -47,8 +47,8 @@ var (
 // break anything new.
 func (w *World) Excuses() []Excuse { return slices.Clip(w.excuses) }
 
-// ExcuseFor returns the first fault that can explain a violation of the property, or nil if there is none. The fault
-// must precede the client event at logicalTime, which is the first one that can have revealed the violation.
+// ExcuseFor returns the first fault that can explain a violation of the property, or nil if there is none. logicalTime
+// identifies the first client event that could have revealed the violation, and only earlier faults count.
 func (w *World) ExcuseFor(property string, logicalTime int64) *Excuse {
 	for _, e := range w.excuses {
 		if e.LogicalTime < logicalTime && slices.Contains(e.Breaks, property) {

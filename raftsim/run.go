@@ -19,10 +19,11 @@ var ErrUnknownOutcome = errors.New("raftsim: the outcome is unknown")
 // ErrRunEnded is returned when the simulation has stopped because a property was violated; see World.Violation.
 var ErrRunEnded = errors.New("raftsim: the run has ended with a violation")
 
-// Do executes action a now: it advances virtual time by one nanosecond, and runs a before all other events of that
-// time. It also adds a to Config's schedule, so that the run stays reproducible. Do returns an error if a is invalid,
-// and [ErrSkipped] if it's currently impossible, such as crashing a member that is down. A repair that finds nothing to
-// repair succeeds.
+// Do executes action a now, by advancing virtual time one nanosecond and running a before any other event at that time.
+// It also adds a to Config's schedule so that the run stays reproducible.
+//
+// Do returns an error if a is invalid, or [ErrSkipped] if it's currently impossible, such as crashing a member that is
+// down. A repair succeeds even if there is nothing to repair.
 func (w *World) Do(a action.Action) error {
 	if a == nil {
 		return errors.New("raftsim: the action is missing")
@@ -68,11 +69,11 @@ func (w *World) RunWhile(condition func(*World) bool, duration unit.Time) bool {
 }
 
 // Send makes the named client send a request to a member, runs the simulation until the response arrives, and returns
-// the response. If the client is busy, Send first waits for the client's current operation to end. Scheduling an
-// [action.Invoke] instead gives the same run.
+// the response. If the client is busy, Send first waits for its current operation to end. Scheduling an [action.Invoke]
+// instead produces the same run.
 //
 // Send returns the store's error if the request was refused and had no effect, [ErrUnknownOutcome] if no response
-// arrived, and [ErrRunEnded] if a violation ended the run first. Any other error says why the request is not valid.
+// arrived, and [ErrRunEnded] if a violation ended the run first. Any other error means that the request is invalid.
 func (w *World) Send(client string, member action.Target, request kv.Request) (kv.Response, error) {
 	invoke := action.Invoke{Client: client, Member: member, Request: request}
 	if err := w.validateNewAction(invoke); err != nil {
@@ -107,7 +108,7 @@ func (w *World) Send(client string, member action.Target, request kv.Request) (k
 }
 
 // Schedule arranges for s.Action to run at the future time s.At, after any actions already due at that time. It also
-// adds s to the run's configuration, so that the run stays reproducible.
+// adds s to the run's configuration so that the run stays reproducible.
 func (w *World) Schedule(s action.Scheduled) error {
 	if s.Action == nil || s.At <= w.now {
 		return errors.New("raftsim: an action can be scheduled only for the future")

@@ -269,12 +269,12 @@ func (w *World) HasFinishedSettling() bool {
 	return w.settle.number > 0 && !w.settle.isRunning && w.actionsDone == len(w.config.Schedule)
 }
 
-// SettleResult returns the result of the latest recovery check that [action.Settle] started, as an event:
-// [trace.Settled], [trace.QuorumLost] or [trace.LivenessUnchecked]. The event is nil if the check has no result yet, or
-// found a violation. hasStarted is false if no check has started.
+// SettleResult returns the result of the latest recovery check that [action.Settle] started, as a [trace.Settled],
+// [trace.QuorumLost], or [trace.LivenessUnchecked] event. The event is nil if the check has no result yet or found a
+// violation. hasStarted is false if no check has started.
 //
-// Use SettleResult instead of searching the trace. A new fault restarts the check, and a settled cluster may lose its
-// leader again, so an earlier event may be out of date.
+// Use SettleResult instead of searching the trace, where an event might be out of date because a new fault restarted
+// the check or a settled cluster lost its leader again.
 func (in Inspector) SettleResult() (e *trace.Event, hasStarted bool) {
 	return in.world.settle.result, in.world.settle.number > 0
 }

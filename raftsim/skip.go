@@ -13,22 +13,22 @@ import (
 // ErrSkipped is returned by [World.Do] for an action that is impossible at the moment.
 var ErrSkipped = errors.New("raftsim: the action was skipped")
 
-// Skip is an action that a run was asked for but that never took effect, so the run hasn't tested it.
+// Skip is a requested action that never took effect, which means that the run didn't test it.
 type Skip struct {
 	Action action.Action
 	// At is when the action was due. For an [action.When], it's the time at which the wait began.
 	At unit.Time
-	// Statement is the position in the schedule of the entry that asked for the action, counting from 1. It's 0 for a
-	// membership change that was queued, whose At is then the time at which it was given up or the run ended.
+	// Statement is the position of the action's entry in the schedule, counting from 1. It's 0 for a queued membership
+	// change, in which case At is when the change was abandoned or the run ended.
 	Statement int
 	// IsPartial is set if the entry is an [action.Each] that did take effect on other members, or a membership
 	// change whose first steps did.
 	IsPartial bool
 	// IsWaiting is set if the action could still take effect in a longer run.
 	IsWaiting bool
-	// Event reported the skip in the trace. It's nil for an action that waited in vain.
+	// Event is the trace event that reported the skip. It's nil if the action waited for an event that never came.
 	Event *trace.Event
-	// Reason says what happened and why, as in "this was skipped because there is no running leader".
+	// Reason describes what happened and why, as in "this was skipped because there is no running leader".
 	Reason string
 
 	// parts is the number of members of the [action.Each] that Action is a part of, or 0.

@@ -5,8 +5,8 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// Tenure is a period in which one leader can commit, as [Inspector.HasWorkingLeader] defines that, or else an outage.
-// It lasts until the next one begins.
+// Tenure is either a period in which one leader can commit (see [Inspector.HasWorkingLeader]) or an outage. It lasts
+// until the next Tenure begins.
 type Tenure struct {
 	From unit.Time
 	// Leader and Term are 0 in an outage.
@@ -14,8 +14,8 @@ type Tenure struct {
 	Term   raft.Term
 }
 
-// AppendTenure updates the tenures of a run after a step, and returns them. It begins a new one if the working leader
-// or its term has changed. Only the state at the end of an instant counts.
+// AppendTenure returns tenures updated for the latest step, beginning a new one if the working leader or its term has
+// changed. If several steps happen at the same instant, only the state after the last one counts.
 func (in Inspector) AppendTenure(tenures []Tenure) []Tenure {
 	w := in.world
 	present := Tenure{From: w.now}

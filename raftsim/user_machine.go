@@ -13,9 +13,9 @@ import (
 	"github.com/castaway-kv/castaway/replica"
 )
 
-// Machine returns a member's copy of your state machine, Config.Machine. Use a type assertion to inspect it, as in
-// w.Machine(id).(*Queue), but do not change it. Machine returns nil if the member is down. It also returns nil for the
-// ID 0, which [World.Leader] returns if there is no leader.
+// Machine returns a member's copy of your state machine, Config.Machine. You can inspect it with a type assertion, as
+// in w.Machine(id).(*Queue), but you must not change it. Machine returns nil if the member is down or if id is 0, which
+// is what [World.Leader] returns when there is no leader.
 func (w *World) Machine(id raft.ID) machine.StateMachine {
 	if id == 0 || w.Replica(id) == nil {
 		return nil

@@ -84,8 +84,8 @@ func (w *World) MemberIDs() []raft.ID {
 	return list
 }
 
-// Inspector gives read-only access to the details of a [World]: logs, messages, files, leases and clients. Use it to
-// draw the cluster, or to choose the next fault. It always shows the current state.
+// Inspector gives read-only access to the current details of a [World], such as its logs, messages, files, leases, and
+// clients. Use it to draw the cluster or to choose the next fault.
 type Inspector struct{ world *World }
 
 // Inspector returns a view of the logs, the network, the disks and the clients.
@@ -100,8 +100,8 @@ func (in Inspector) StartedAt(id raft.ID) (unit.Time, bool) {
 	return h.startedAt, h.incarnation > 0
 }
 
-// IsReachable reports whether member from can expect a response from member to: that member is responsive, and no
-// partition blocks either direction.
+// IsReachable reports whether member from can expect a response from member to. That's the case if to is responsive and
+// no partition blocks either direction.
 func (in Inspector) IsReachable(from, to raft.ID) bool {
 	return in.IsResponsive(to) && !in.IsBlocked(from, to) && !in.IsBlocked(to, from)
 }
@@ -180,7 +180,7 @@ func (in Inspector) Links() []LinkView {
 type MessageView struct {
 	// ID is unique in the run.
 	ID int64
-	// From and To are the sender's and receiver's member IDs. 0 stands for a client.
+	// From and To are the sender's and receiver's member IDs, or 0 for a client.
 	From, To raft.ID
 	// Message is the Raft message in flight, or nil for traffic between a client and a member.
 	Message raft.Message
@@ -311,7 +311,7 @@ type DiskView struct {
 // Files returns the files on a member's disk, sector by sector: the segments of its log and its snapshots.
 func (in Inspector) Files(id raft.ID) []disk.File { return in.world.host(id).storage.Files() }
 
-// Syncs reports whether a running member waits for an fsync of its log, and for one of a snapshot.
+// Syncs reports whether a running member is waiting for an fsync of its log or of a snapshot, respectively.
 func (in Inspector) Syncs(id raft.ID) (log, snapshot bool) {
 	h := in.world.host(id)
 	if h.replica == nil {
@@ -340,8 +340,9 @@ func (in Inspector) FileTail(id raft.ID, name string, n int64) []byte {
 // CommitIndex returns the highest index that any member knows to be committed.
 func (in Inspector) CommitIndex() raft.Index { return in.world.safety.CommitIndex() }
 
-// HasWorkingLeader reports whether the cluster has a leader that can commit entries: a quorum of members is in its
-// term, runs, and is not partitioned from it. A member whose fsync blocks it for an election timeout does not run.
+// HasWorkingLeader reports whether the cluster has a leader that can commit entries, meaning that a quorum of members
+// is running, in the leader's term, and not partitioned from it. A member that an fsync blocks for an election timeout
+// doesn't count as running.
 func (in Inspector) HasWorkingLeader() bool {
 	w := in.world
 	runs := func(h *host) bool { return h.replica != nil && !h.paused && (!h.stalled || !h.isLongStall) }
@@ -360,8 +361,8 @@ func (in Inspector) HasWorkingLeader() bool {
 	return runs(leader) && safety.IsQuorum(supporters, leader.core().Members())
 }
 
-// MaxLag returns by how many entries the shortest synced log in the cluster ends before the commit index. Members that
-// are down don't count.
+// MaxLag returns how many entries the shortest synced log in the cluster is behind the commit index. Members that are
+// down don't count.
 func (in Inspector) MaxLag() (lag raft.Index) {
 	w := in.world
 	commit := in.CommitIndex()

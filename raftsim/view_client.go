@@ -138,8 +138,8 @@ func (w *World) isStaleRead(op *record.Op) bool {
 	return err == nil && (expected.Count != response.Count || !slices.Equal(expected.KVs, response.KVs))
 }
 
-// IsStoreCurrent reports whether a running member has applied all entries that any member ever has. Otherwise,
-// World.CommittedStore lacks some writes.
+// IsStoreCurrent reports whether some running member has applied every entry that was ever applied. If not,
+// World.CommittedStore is missing some writes.
 func (in Inspector) IsStoreCurrent() bool {
 	w := in.world
 	for i := range w.hosts {
@@ -151,11 +151,11 @@ func (in Inspector) IsStoreCurrent() bool {
 	return w.safety.AppliedIndex() == 0
 }
 
-// HasCheckedResponse reports whether the property Responsiveness has applied to a request so far.
+// HasCheckedResponse reports whether any request so far has been checked for the Responsiveness property.
 func (in Inspector) HasCheckedResponse() bool { return in.world.responses.hasChecked }
 
-// UnfinishedRequests returns the scripted requests that still wait for a response, and those that are not sent yet
-// because their client is busy or paused.
+// UnfinishedRequests returns the scripted requests that are still waiting for a response, and those that haven't been
+// sent because their client is busy or paused.
 func (in Inspector) UnfinishedRequests() (waiting, unsent []action.Invoke) {
 	for i := range in.world.clients {
 		c := &in.world.clients[i]

@@ -10,18 +10,18 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// Workload generates the requests of one simulated client. It must be deterministic: it may get time and randomness
-// only from the Turn argument of Next. If it has a method
+// Workload generates the requests of one simulated client. It must be deterministic, so it may take time and randomness
+// only from the Turn passed to Next. Package workload contains ready-made workloads, which also serve as examples.
 //
-//	Validate() error // names the field
+// If a workload has the following method, it's called before the run starts and should name any invalid field:
 //
-// it is called before the run starts. A workload with an invariant for the whole run implements CheckedWorkload.
-// Package workload contains ready-made workloads, which also serve as examples.
+//	Validate() error
 //
-// Descriptions of a client contain its workload, printed with %v.
+// To check an invariant over the whole run, implement CheckedWorkload. Descriptions of a client include its workload,
+// printed with %v.
 type Workload interface {
-	// Next returns the client's next request, or false if the workload is finished. A nil request with true means
-	// that there is nothing to do now; Next is then called again after t.Pause, or after 10 ms if t.Pause is not set.
+	// Next returns the client's next request, or false if the workload is finished. If there's nothing to do yet,
+	// return nil and true, and Next will be called again after t.Pause (10 ms if t.Pause is not set).
 	Next(t *Turn) (kv.Request, bool)
 	// Clone returns an independent copy.
 	Clone() Workload
@@ -74,8 +74,8 @@ func NewTurn(seed uint64) *Turn {
 	return &Turn{Name: "client", source: &turnSource{rng: random.New(random.Options{Seed: seed})}}
 }
 
-// Choose returns a random number from 0 to n-1. n must be positive. Let 0 stand for the simplest option, because the
-// fuzzer simplifies (shrinks) a failing run by replacing random choices with 0.
+// Choose returns a random number from 0 to n-1. n must be positive. Use 0 for the simplest option, because the fuzzer
+// shrinks a failing run by replacing random choices with 0.
 func (t *Turn) Choose(n uint64) uint64 {
 	t.source.choices++
 	key := random.Key{Purpose: random.Workload, From: uint16(t.Client), Ordinal: t.source.choices}
@@ -108,8 +108,8 @@ type Invariant struct {
 	// the cluster applies it, even if its client gets no response. Other requests are observed when their response
 	// arrives.
 	//
-	// Observe returns "" if the invariant holds. Otherwise it describes the violation, such as "gets job 3, which bob
-	// has". The report puts the subject in front: "operation 7 of ann gets job 3, which bob has".
+	// Observe returns "" if the invariant holds. Otherwise, it describes the violation without a subject, as in "gets
+	// job 3, which bob has". The report turns that into "operation 7 of ann gets job 3, which bob has".
 	Observe func(r kv.Request, response kv.Response) string
 }
 

@@ -20,17 +20,17 @@ import (
 	"github.com/castaway-kv/castaway/replica"
 )
 
-// World is a cluster with its network, disks and clients, at one moment of virtual time. Its methods
+// World is a cluster with its network, disks, and clients at one moment of virtual time.
 //
-//   - let time pass: [World.Run], [World.RunUntil], [World.RunWhile], or one event at a time with [World.Step];
-//   - act on the cluster: [World.Send] for a request, [World.Do] or [World.Schedule] for a fault, such as
-//     [action.Crash];
-//   - show its state: [World.Now], [World.Leader], [World.Member], [World.Store], [World.Machine], and for a log
-//     [Inspector.Entry];
-//   - give the results: [World.Violation], [World.History], [World.Skips], [World.Record], [World.Hash];
-//   - copy it: [World.Clone].
+//   - To let time pass, use [World.Run], [World.RunUntil], or [World.RunWhile], or [World.Step] for a single event.
+//   - To send a request, use [World.Send]. To inject a fault such as [action.Crash], use [World.Do] or
+//     [World.Schedule].
+//   - To inspect the state, use [World.Now], [World.Leader], [World.Member], [World.Store], and [World.Machine], or
+//     [Inspector.Entry] for a log.
+//   - To get the results, use [World.Violation], [World.History], [World.Skips], [World.Record], and [World.Hash].
+//   - To copy the simulation, use [World.Clone].
 //
-// Tools that are built on the simulator find the rest in [Inspector] and [Driver].
+// [Inspector] and [Driver] provide more for tools built on the simulator.
 type World struct {
 	config Config
 	rng    *random.Source
@@ -181,7 +181,7 @@ func (w *World) HasEnded() bool {
 	return w.halted || (w.violation != nil && !w.config.ContinueAfterViolation)
 }
 
-// RunUntil runs all events up to and including time t, and advances the clock to t.
+// RunUntil runs all events up to and including time t and advances the clock to t.
 func (w *World) RunUntil(t unit.Time) {
 	for w.HasStepBy(t) {
 		w.Step()

@@ -29,9 +29,9 @@ func TestWhenValidates(t *testing.T) {
 		{deep, "at most 10 events"},
 		{action.Each{}, "missing"},
 		{action.Each{Action: action.Crash{Member: 1}, Members: []action.Target{1, 9}}, "S9 does not exist"},
-		{action.MultiPartition{Parts: [][]action.Target{{1}}}, "at least two parts"},
+		{action.MultiPartition{Parts: [][]action.Target{{1}}}, "at least two groups"},
 		{action.MultiPartition{Parts: [][]action.Target{{1}, {2}, {1}}}, "S1 is in both groups"},
-		{action.MultiPartition{Parts: [][]action.Target{{1}, {}, {2}}}, "a part has no member"},
+		{action.MultiPartition{Parts: [][]action.Target{{1}, {}, {2}}}, "a group has no members"},
 	} {
 		c.Schedule = []action.Scheduled{{At: 1, Action: test.a}}
 		if err := c.Validate(); err == nil || !strings.Contains(err.Error(), test.want) {

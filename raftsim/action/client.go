@@ -69,7 +69,8 @@ func (a Invoke) validate(s Scope) error {
 	}
 
 	if _, compacts := a.Then.(kv.CompactRequest); a.Then != nil && !compacts && !a.disarmsAllAlarms() {
-		return fmt.Errorf("client %s: %v can't follow: only a compaction can, or the end of an alarm", a.Client, a.Then)
+		return fmt.Errorf("client %s: %v can't be a follow-up request: expected a compaction or an alarm disarm",
+			a.Client, a.Then)
 	}
 	return cmp.Or(validateClient(s, a.Client), validateCaller(a.Caller), a.Member.Validate(s))
 }
@@ -84,8 +85,8 @@ func (a Invoke) disarmsAllAlarms() bool {
 	return a.Request == kv.Request(kv.AlarmRequest{}) && a.Then == kv.Request(disarmAll)
 }
 
-// FollowUps returns the requests that the client sends next, after a.Request got response. Depending on a.Then, that
-// is a compaction after a successful transaction, one disarm request per listed alarm, or nothing.
+// FollowUps returns the requests that the client sends after receiving response to a.Request. Depending on a.Then,
+// these are a compaction after a successful transaction, one disarm request per listed alarm, or nothing.
 func (a Invoke) FollowUps(response kv.Response) (list []kv.Request) {
 	switch response := response.(type) {
 	case kv.TxnResponse:
@@ -165,8 +166,9 @@ func (a ResumeClient) validate(s Scope) error { return validateClient(s, a.Clien
 
 func (a ResumeClient) retarget(renamer) Action { return a }
 
-// RequestFault drops or delays a client's current request, or the response to it. Neither the client nor the member
-// is notified. In a [When] that a request fires, it applies to that request, unless Client names another sender.
+// RequestFault drops or delays a client's current request or the response to it, without notifying the client or the
+// member. If it's the action of a [When] that was triggered by a request, it applies to that request unless Client
+// names another sender.
 type RequestFault struct {
 	// Fault says what happens to the request or response. Only Drop and Delay are valid.
 	Fault DeliveryFault

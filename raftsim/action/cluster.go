@@ -11,10 +11,10 @@ import (
 	"github.com/castaway-kv/castaway/replica"
 )
 
-// Reconfigure is a membership change of the running cluster; see replica.Change. A simulated operator retries the
-// request until the leader accepts it, and performs only one change at a time.
+// Reconfigure changes the membership of the running cluster; see replica.Change. A simulated operator performs one
+// change at a time, retrying the request until the leader accepts it.
 type Reconfigure struct {
-	// Add lists new members that join as learners with empty disks, and are promoted to voters once they catch up.
+	// Add lists new members that join as learners with empty disks and are promoted to voters once they catch up.
 	Add []Target
 	// AddVoter lists new members that join directly as voters, as with `etcdctl member add`.
 	AddVoter []Target
@@ -77,7 +77,7 @@ func (a Reconfigure) validate(s Scope) error {
 		return fmt.Errorf("members: the change is empty")
 	}
 	if len(a.AddVoter) > 0 && len(a.Add)+len(a.Promote) > 0 {
-		return fmt.Errorf("members: %v gets a vote at once, and other members later: make two changes", a.AddVoter[0])
+		return fmt.Errorf("members: %v would vote immediately but others only later: make two changes", a.AddVoter[0])
 	}
 
 	for _, t := range a.NewMembers() {
@@ -125,8 +125,8 @@ func (a SaveSnapshot) retarget(r renamer) Action {
 	return a
 }
 
-// RestoreSnapshot replaces the data of some members by a saved state and starts them as a new
-// cluster, like `etcdutl snapshot restore`. Everything that happened after the snapshot is gone.
+// RestoreSnapshot replaces the data of some members with a saved state and starts them as a new cluster, like `etcdutl
+// snapshot restore`. Everything that happened after the snapshot is lost.
 type RestoreSnapshot struct {
 	Name    string
 	Members []Target

@@ -12,8 +12,8 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// When is a conditional action (a trigger): it waits for a trace event that matches Pattern, and executes Action
-// immediately after that event. Settle and EndFaults cancel every When that is still waiting.
+// When is a conditional action, or trigger. It waits for a trace event that matches Pattern and executes Action
+// immediately afterward. Settle and EndFaults cancel every When that is still waiting.
 type When struct {
 	Pattern
 	// Times is the number of matching events to wait for; 0 means 1.
@@ -30,12 +30,12 @@ func (a When) String() string {
 	return text + " " + a.Action.String()
 }
 
-// ReliableClient is the name of the client that tests of real programs use for their setup and their assertions. Its
-// events do not trigger a [When], unless the Pattern names this client.
+// ReliableClient is the name of the client that tests of real programs use for setup and assertions. Its events don't
+// trigger a [When] unless the Pattern names this client.
 const ReliableClient = "reliable"
 
-// MaxWhenDepth is how deeply conditional (When) actions may nest, and so the longest sequence of events that one can
-// wait for.
+// MaxWhenDepth limits how deeply When actions can be nested, and therefore how long a sequence of events they can wait
+// for.
 const MaxWhenDepth = 10
 
 func (a When) validate(s Scope) error {
@@ -71,7 +71,7 @@ func (a When) retarget(r renamer) Action {
 	return a
 }
 
-// Innermost unwraps any nested When actions in a, and returns the action that they finally execute.
+// Innermost unwraps any nested When actions in a and returns the action that they finally execute.
 func Innermost(a Action) Action {
 	for {
 		when, ok := a.(When)
@@ -116,8 +116,7 @@ func (p Pattern) String() string {
 	return words
 }
 
-// Each executes an action on several members at the same moment, for example the crash of a
-// whole site.
+// Each executes an action on several members at the same moment, for example to crash a whole data center.
 type Each struct {
 	// Action is the action to repeat. Each copy targets one of Members instead of the member that Action names.
 	Action  Action
@@ -153,16 +152,16 @@ func (a Each) Expand() (list []Action) {
 
 // Settle ends all faults and requires the cluster to recover. It heals partitions, makes links and disks fast and
 // reliable, corrects clock rates, restarts or resumes members, replaces those that can never start again, resumes
-// paused clients and cancels triggers. Workloads keep running. Faults that follow remain in effect.
+// paused clients, and cancels triggers. Workloads keep running, and any later faults stay in effect.
 //
-// Liveness is violated if a connected majority has no stable leader, completes no read or write, or does not keep up.
-// docs/reference/faults.md states the conditions.
+// Liveness is violated if a connected majority has no stable leader, completes no read or write, or fails to catch up.
+// See docs/reference/faults.md for the exact conditions.
 type Settle struct {
-	// Within is how long the cluster may take to recover, and how long the check observes it. It counts from the last
+	// Within is how long the cluster may take to recover and how long the check observes it, counted from the last
 	// fault.
 	Within unit.Time
-	// DrainAfter, unless 0, stops the workloads for good after that much of the time. The check then ends as soon as
-	// the cluster has settled and all requests have ended.
+	// DrainAfter, if not 0, stops the workloads for good once that much of Within has passed. The check then ends as
+	// soon as the cluster has settled and all requests have finished.
 	DrainAfter unit.Time
 }
 

@@ -8,13 +8,13 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// SlowDisk multiplies the duration of all disk operations of a member by Factor, including the rest
-// of those in progress. 1 restores the normal speed.
+// SlowDisk multiplies the duration of a member's disk operations by Factor, including the remainder of any in progress.
+// A Factor of 1 restores the normal speed.
 type SlowDisk struct {
 	Member Target
 	Factor int64
-	// SnapshotsOnly slows only snapshot files, and lets the log run at normal speed. On a real disk, the fsync of a
-	// large snapshot can take much longer than that of the log.
+	// SnapshotsOnly slows down snapshot files without affecting the log. On a real disk, syncing a large snapshot can
+	// take much longer than syncing the log.
 	SnapshotsOnly bool
 }
 
@@ -76,7 +76,7 @@ func (a LoseSync) validate(s Scope) error { return a.Member.Validate(s) }
 
 func (a LoseSync) retarget(r renamer) Action { return LoseSync{r.one(a.Member)} }
 
-// RepairDisk makes all sectors of Member's disk readable again, and ends FillDisk and SlowDisk. Corrupted data stays
+// RepairDisk makes all sectors of Member's disk readable again and ends FillDisk and SlowDisk. Corrupted data stays
 // corrupted.
 type RepairDisk struct{ Member Target }
 
@@ -86,8 +86,8 @@ func (a RepairDisk) validate(s Scope) error { return a.Member.Validate(s) }
 
 func (a RepairDisk) retarget(r renamer) Action { return RepairDisk{r.one(a.Member)} }
 
-// Wipe erases a member's disk, and stops the member first if it is running. The member can't
-// start again and must be replaced.
+// Wipe erases a member's disk, first stopping the member if it is running. The member can't start again and must be
+// replaced.
 type Wipe struct{ Member Target }
 
 func (a Wipe) String() string { return fmt.Sprintf("disk %v wipe", a.Member) }
@@ -172,8 +172,8 @@ func (a CopyDisk) validate(s Scope) error { return a.Member.Validate(s) }
 
 func (a CopyDisk) retarget(r renamer) Action { return CopyDisk{r.one(a.Member)} }
 
-// RevertDisk stops a member and replaces its files with the copy from CopyDisk. The member loses everything that it
-// has written since, and can't detect that.
+// RevertDisk stops a member and replaces its files with the copy from CopyDisk. The member loses everything it has
+// written since then and can't detect the loss.
 type RevertDisk struct{ Member Target }
 
 func (a RevertDisk) String() string { return "disk " + a.Member.String() + " revert" }

@@ -18,6 +18,6 @@ func Example() {
 	fmt.Println(action.Retarget(partition, func(t action.Target) action.Target { return min(t, 3) }))
 	// Output:
 	// partition leader | S4
-	// member S4 does not exist: there are S1 to S3
+	// member S4 does not exist: the members are S1 to S3
 	// partition leader | S3
 }

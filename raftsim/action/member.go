@@ -43,7 +43,7 @@ func (a Restart) validate(s Scope) error { return validateOrAll(s, a.Member) }
 
 func (a Restart) retarget(r renamer) Action { return Restart{r.one(a.Member)} }
 
-// Pause suspends a member's process. Its clock continues, and messages to it wait.
+// Pause suspends a member's process. Its clock keeps running, and messages to it wait until it resumes.
 type Pause struct{ Member Target }
 
 func (a Pause) String() string { return "pause " + a.Member.String() }
@@ -114,15 +114,15 @@ func (a ClockJump) String() string {
 
 func (a ClockJump) validate(s Scope) error {
 	if a.By < -unit.MaxDuration || a.By > unit.MaxDuration {
-		return fmt.Errorf("clock: %d ns are more than 1 h", a.By)
+		return fmt.Errorf("clock: %d ns is more than 1 h", a.By)
 	}
 	return a.Member.Validate(s)
 }
 
 func (a ClockJump) retarget(r renamer) Action { return ClockJump{r.one(a.Member), a.By} }
 
-// SetWallClock sets a member's wall clock forward or backward, as NTP does. No member reads that
-// clock: elections, timeouts and leases use the monotonic one. etcd has done the same since 3.1.
+// SetWallClock moves a member's wall clock forward or backward, as NTP does. This has no effect on the member, because
+// elections, timeouts, and leases use the monotonic clock, as they have in etcd since 3.1.
 type SetWallClock struct {
 	Member Target
 	By     unit.Time

@@ -51,12 +51,12 @@ func (a MultiPartition) String() string {
 
 func (a MultiPartition) validate(s Scope) error {
 	if len(a.Parts) < 2 {
-		return fmt.Errorf("partition: expected at least two parts, found %d", len(a.Parts))
+		return fmt.Errorf("partition: expected at least two groups, found %d", len(a.Parts))
 	}
 
 	for i, part := range a.Parts {
 		if len(part) == 0 {
-			return fmt.Errorf("partition: a part has no member")
+			return fmt.Errorf("partition: a group has no members")
 		}
 		if err := validateGroups(s, part, slices.Concat(a.Parts[i+1:]...)); err != nil {
 			return err
@@ -164,13 +164,13 @@ func (a SetLink) retarget(r renamer) Action {
 // bandwidth.
 type Link struct {
 	Latency Latency
-	// Drop is the probability that a message is lost, Duplicate that it arrives twice.
+	// Drop is the probability that a message is lost, and Duplicate the probability that it arrives twice.
 	Drop, Duplicate unit.PerMillion
 	// Reorder is the probability that a message can overtake earlier ones. All others arrive in
 	// order.
 	Reorder unit.PerMillion
-	// PacketLoss is the probability that a packet is lost, below 100%. As with TCP, that loses no message, but delays
-	// it and those behind it.
+	// PacketLoss is the probability that a packet is lost, which must be below 100%. As with TCP, a lost packet doesn't
+	// lose the message but delays it and those behind it.
 	PacketLoss unit.PerMillion
 	// Bandwidth in bytes per second; 0 means unlimited.
 	Bandwidth int64
@@ -242,7 +242,7 @@ func (l *Link) Validate() error {
 		return errors.New("packet-loss: it must be less than 100%; to lose everything, use a partition")
 	}
 	if l.Bandwidth < 0 {
-		return fmt.Errorf("bandwidth: %d bytes per second are negative", l.Bandwidth)
+		return fmt.Errorf("bandwidth: %d bytes per second is negative", l.Bandwidth)
 	}
 	return nil
 }

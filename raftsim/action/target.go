@@ -65,7 +65,7 @@ func (t Target) Validate(s Scope) error {
 	if t == 0 {
 		return fmt.Errorf("no member is named: set it to action.Leader or a number from 1 to %d", s.InitialMembers())
 	}
-	return fmt.Errorf("member %v does not exist: there are S1 to S%d", t, s.InitialMembers())
+	return fmt.Errorf("member %v does not exist: the members are S1 to S%d", t, s.InitialMembers())
 }
 
 // validateOrAll returns an error unless t is AllMembers, Leader or a member in scope s.

@@ -59,9 +59,9 @@ func validateManualClient(s Scope, name string) error {
 	return validateClient(s, name)
 }
 
-// Watch configures what a client watches. If a stream breaks, the client resumes at another member, after the last
-// revision that it has received completely. If the next revision is compacted, the client reads the keys, and resumes
-// after the revision of that read.
+// Watch configures what a client watches. If a stream breaks, the client resumes at another member, starting after the
+// last revision it received completely. If the next revision has been compacted, the client rereads the keys and
+// resumes after the revision of that read.
 type Watch struct {
 	kv.Span
 	// Start is the first revision to watch. 0 means the revision after the one at which the watch is first created.
@@ -77,9 +77,9 @@ type Watch struct {
 	// Window is the flow-control limit: how many watch responses a member may send before the client has processed
 	// them. 0 means DefaultWindow.
 	Window int
-	// Progress makes the client request a progress notification after half of its Timeout
-	// without a response. If the member does not react within the other half, the client moves to
-	// the next one. Without Progress, a silent stream stays open until the member stops.
+	// Progress makes the client request a progress notification once half of its Timeout has passed without a response.
+	// If the member doesn't reply within the other half, the client moves to the next member. Without Progress, a
+	// silent stream stays open until the member stops.
 	Progress bool
 }
 

@@ -51,7 +51,7 @@ func adoptViolation(v *linearize.Verdict, part linearize.Verdict) {
 }
 
 // Add adds the result of another check of w, such as a workload's invariant or a test's own assertion. If p is
-// violated, logicalTime is the first client event that can have revealed that.
+// violated, logicalTime identifies the first client event that could have revealed the violation.
 func (v *Verdict) Add(w *raftsim.World, p linearize.Property, logicalTime int64) {
 	v.Guarantees = append(v.Guarantees, p)
 	if p.Result != linearize.Violated {

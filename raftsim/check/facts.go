@@ -24,7 +24,7 @@ type Facts struct {
 	// Waiting and Unsent are the scripted requests that got no response before the end, or were never sent.
 	Waiting, Unsent []action.Invoke
 	Skips           []raftsim.Skip
-	// HasSettleAction is set if the run has begun a check of liveness, and Settle is the event that has ended it.
+	// HasSettleAction is set if a liveness check has begun, and Settle is the event that ended it.
 	HasSettleAction bool
 	Settle          *trace.Event
 }
@@ -39,7 +39,7 @@ func Gather(w *raftsim.World, v Verdict) Facts {
 	return f
 }
 
-// GatherCluster is the part of Gather that's about the members. It's fast however long the run is.
+// GatherCluster is like Gather but collects only the facts about the members, so it's fast even for a long run.
 func GatherCluster(w *raftsim.World, v Verdict) Facts {
 	f := Facts{Verdict: v}
 	if f.Violation = w.Violation(); f.Violation != nil && f.Violation.Excuse != "" {
@@ -68,7 +68,7 @@ func coverage(w *raftsim.World, v *Verdict) linearize.Coverage {
 	return c
 }
 
-// WhyUnsettled says why the check of liveness has no result. It returns "" if the cluster has settled, or if there was
+// WhyUnsettled explains why the liveness check has no result. It returns "" if the cluster has settled or if there was
 // no such check.
 func (f *Facts) WhyUnsettled() string {
 	switch {

@@ -32,7 +32,7 @@ type Incremental struct {
 	counts                                             Counts
 }
 
-// Counts says how much an Incremental has checked.
+// Counts records how much an Incremental has checked.
 type Counts struct {
 	// Coverage counts the finished operations.
 	linearize.Coverage
@@ -133,8 +133,8 @@ func PassedHistory(w *raftsim.World) Verdict {
 	return v
 }
 
-// Verdict returns the results so far for w, without a History. It takes a suspicion for a violation of linearizability,
-// which is right for the simulator's own store: its members execute requests in the order of the log.
+// Verdict returns the results so far for w, without a History. It treats a suspected violation as a real violation of
+// linearizability, which is correct for the simulator's own store because its members execute requests in log order.
 func (c *Incremental) Verdict(w *raftsim.World) Verdict {
 	v := PassedHistory(w)
 	if c.suspicion != "" {

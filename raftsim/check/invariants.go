@@ -13,11 +13,11 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// InvariantResult says whether an invariant holds, since when it has been checked, and when it was violated.
+// InvariantResult records whether an invariant holds, when checking began, and when it was violated.
 type InvariantResult struct {
 	linearize.Property
-	// CheckedSince is a logical time just after the invariant was first checked, and ViolatedAt that of the first
-	// client event that can have revealed its violation. Each is 0 if that has not happened.
+	// CheckedSince is a logical time just after the invariant was first checked. ViolatedAt is the logical time of the
+	// first client event that could have revealed a violation. Each is 0 if that hasn't happened.
 	CheckedSince, ViolatedAt int64
 }
 

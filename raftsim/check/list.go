@@ -8,32 +8,32 @@ import (
 	"github.com/castaway-kv/castaway/raftsim"
 )
 
-// Check is one check of a run, which has held, has failed, or wasn't made.
+// Check is one check of a run, which either held, failed, or wasn't made.
 type Check struct {
 	Kind Kind
 	// Subject names what was checked: a property, or a statement of the scenario.
 	Subject string
 	// Result is Violated only if the check makes the run fail. A violation that a scenario expects counts as Holds.
 	Result linearize.PropertyResult
-	// Reason says how a property was violated, or why a check wasn't made.
+	// Reason explains how a property was violated or why a check wasn't made.
 	Reason string
 	// Excuse is the earlier fault that can explain a violation, or nil.
 	Excuse *raftsim.Excuse
-	// Skip is the action that a check of the kind OfAction is about.
+	// Skip is the skipped action, for a check of kind OfAction.
 	Skip *raftsim.Skip
-	// Need says whether the run can pass if this check wasn't made.
+	// Need determines whether the run can pass if this check wasn't made.
 	Need Need
 
-	// Text is the whole check in words.
+	// Text describes the whole check.
 	Text string
 	// Summary is set if the check can decide the status of the run. It's the same for all runs with the same kind of
 	// result, as in "the history is not linearizable". Detail adds what may differ between them, or what to do next.
 	Summary, Detail string
-	// IsRoutine marks a check that's only worth showing to someone who asks for everything.
+	// IsRoutine marks a check that's worth showing only in verbose output.
 	IsRoutine bool
 }
 
-// Kind says what a check is about. Its values are part of the output of castaway run --json.
+// Kind identifies what a check is about. Its values appear in the output of castaway run --json.
 type Kind string
 
 // The kinds of checks.
@@ -46,7 +46,7 @@ const (
 	OfOther       Kind = "other"
 )
 
-// Need says in which runs a check must be made. Otherwise, there is no verdict.
+// Need specifies the runs in which a check must be made for there to be a verdict.
 type Need uint8
 
 const (
@@ -75,13 +75,13 @@ func (c Check) hasFailed() bool { return c.Result == linearize.Violated }
 
 func (c Check) preventsVerdict() bool { return c.Result == linearize.NotChecked && c.Need >= InSomeRun }
 
-// List holds all checks of a run. Every output renders such a list, so that they can't disagree.
+// List holds all checks of a run. Every output format renders the same list, so they can't disagree.
 type List []Check
 
 // Status is the result of one run or of many. The zero value isn't a pass.
 type Status uint8
 
-// The statuses. The exit status of a command is 3, 0, and 1, respectively.
+// The statuses, which correspond to exit statuses 3, 0, and 1.
 const (
 	NoVerdict Status = iota
 	Passed

@@ -50,7 +50,7 @@ type Tally struct {
 	Groups []GapGroup
 }
 
-// GapGroup is a gap and the runs that have it. Its text is that of the first seed.
+// GapGroup is a gap and the runs in which it occurred. Its text comes from the first of those runs.
 type GapGroup struct {
 	Gap
 	Seeds []uint64

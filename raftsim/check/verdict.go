@@ -127,7 +127,7 @@ func renumberApplied(applied []linearize.AppliedEntry, originalIndexes []int) []
 	return applied
 }
 
-// StoreHistory returns the requests of h that the checkers of linearizability are given: those on keys and leases.
+// StoreHistory returns the requests in h that the linearizability checkers receive: those on keys and leases.
 func StoreHistory(h linearize.History) linearize.History {
 	store, _ := storeHistory(h)
 	return store
@@ -158,7 +158,7 @@ func isStoreRequest(r kv.Request) bool {
 	}
 }
 
-// CoverageOf says how the check of linearizability counts one operation.
+// CoverageOf reports how the linearizability check counts one operation.
 func CoverageOf(op *record.Op) (c linearize.Coverage) {
 	switch {
 	case !isStoreRequest(op.Request):

@@ -1,12 +1,12 @@
-// Package disk simulates the disk of one machine: files in a page cache and on a medium, syncs that take time, and
-// their faults.
+// Package disk simulates one machine's disk, including its page cache, its stable storage (the medium), syncs that take
+// time, and faults.
 //
 //	Append ──► cache, dirty ──BeginSync──► syncing ──EndSync──► medium
 //
-// A write changes the cache at once. It is guaranteed to survive a crash only after a sync that began later has ended;
-// of all other writes, a crash keeps any subset of sectors. A [Disk] has no clock and no random source: the caller
-// decides when a sync ends and which sectors a crash loses.
+// A write changes the cache immediately, but it's guaranteed to survive a crash only once a sync that began after it
+// has finished. A crash can keep any subset of the sectors that aren't synced yet. A [Disk] has no clock or random
+// source, so the caller decides when a sync ends and which sectors a crash loses.
 //
-// Faults violate these rules: lost syncs, flipped bits, unreadable sectors. The disk remembers what the medium should
-// hold, so a fault can be undone with [Disk.Repair], or made permanent with [Disk.Accept].
+// Faults, such as lost syncs, flipped bits, and unreadable sectors, break these rules. The disk remembers what the
+// medium should contain, so you can undo a fault with [Disk.Repair] or make it permanent with [Disk.Accept].
 package disk

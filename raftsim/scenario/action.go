@@ -180,11 +180,11 @@ func parseAtStatement(r *parser) (string, error) {
 		return "", err
 	}
 	if l.at < sc.lastTime {
-		return "", fmt.Errorf("%v is earlier than %v in a line before: put the lines in order of time",
+		return "", fmt.Errorf("%v is earlier than %v on a previous line: sort the lines by time",
 			l.at, sc.lastTime)
 	}
 	if l.at > sc.length {
-		return "", fmt.Errorf("%v is after the end of the run at %v: make the run longer, or choose an earlier time",
+		return "", fmt.Errorf("%v is after the end of the run at %v: make the run longer or choose an earlier time",
 			l.at, sc.length)
 	}
 	sc.lastTime = l.at

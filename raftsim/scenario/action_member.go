@@ -170,7 +170,7 @@ func (r *parser) changedMember(isNew bool) (action.Target, error) {
 	}
 	t, err := parseWord(r, "a new member", parseMemberID)
 	if err == nil && int(t) <= r.sc.config.Members {
-		err = fmt.Errorf("%v exists from the beginning: expected a new member from S%d to S%d",
+		err = fmt.Errorf("%v is one of the initial members: expected a new member from S%d to S%d",
 			t, r.sc.config.Members+1, action.MaxIDs)
 	}
 	return t, err

@@ -36,7 +36,7 @@ func parseMultiwayPartition(r *parser) (action.Action, error) {
 		}
 		for _, t := range part {
 			if slices.Contains(slices.Concat(a.Parts...), t) {
-				return nil, fmt.Errorf("%v is in two parts", t)
+				return nil, fmt.Errorf("%v is in two groups", t)
 			}
 		}
 

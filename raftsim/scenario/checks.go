@@ -12,8 +12,8 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/trace"
 )
 
-// Checks returns the outcome of each check of the run: those of [check.Judge], in the light of what the scenario
-// expects, followed by the scenario's typographic words, goals, and expectations.
+// Checks returns the outcome of each of the run's checks. It lists those from [check.Judge], adjusted for what the
+// scenario expects, followed by the checks of its typography, goals, and expectations.
 func (r *Result) Checks() check.List {
 	var checks check.List
 	for _, c := range r.judged {
@@ -207,7 +207,7 @@ func (e Expectation) String() string {
 	return e.Text + ": " + e.describeFound()
 }
 
-// Failure says in a few words how an expectation that is not met has failed. It is the same for all such runs.
+// Failure briefly describes how an unmet expectation failed. The text is the same for every run that fails that way.
 func (e Expectation) Failure() string {
 	if e.isUnchecked {
 		return e.Text + " could not be checked"

@@ -13,8 +13,8 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/workload"
 )
 
-// ConsoleClient is the name of the client that every scenario has implicitly. It has no workload, and sends scheduled
-// requests and those typed into the playground's console.
+// ConsoleClient is the name of the client that every scenario has implicitly. It has no workload and sends only the
+// requests that are scheduled or typed into the playground's console.
 const ConsoleClient = "you"
 
 // Defaults for clients: the request timeout, and the minimum pause between requests (think time).
@@ -144,7 +144,7 @@ func (s *Scenario) checkValueSizes() error {
 		total += requests * int64(w.Writes) / int64(unit.Always) * int64(w.ValueSize)
 		if total > maxTotal {
 			return fmt.Errorf("run: the clients could write more than %s, which is too much to keep in memory: "+
-				"shorten the run, or give them a smaller value-size, a longer think time or a limit on requests",
+				"shorten the run, or give them a smaller value-size, a longer think time, or a limit on requests",
 				unit.FormatSize(maxTotal))
 		}
 	}

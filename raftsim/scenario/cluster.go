@@ -53,7 +53,7 @@ func clusterSettings(keyword string, c *raftsim.Config) []setting {
 	case "clocks":
 		return []setting{
 			durationSetting("offset", &c.Clocks.Offset),
-			wordSetting("drift", "millionths such as 100ppm", unit.ParsePPM, unit.FormatPPM, &c.Clocks.Drift),
+			wordSetting("drift", "parts per million such as 100ppm", unit.ParsePPM, unit.FormatPPM, &c.Clocks.Drift),
 		}
 	case "network":
 		return linkSettings(&c.Network)

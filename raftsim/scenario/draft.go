@@ -129,7 +129,7 @@ func (d Draft) HasSetting(st Statement) bool {
 	return slices.ContainsFunc(d.Setup, func(own Statement) bool { return own.Equal(st.WithComment(own.Comment)) })
 }
 
-// With returns d with more statements. Each goes to the end of its section, or after the others with the same time.
+// With returns d with more statements, each placed at the end of its section or after others with the same time.
 func (d Draft) With(statements ...Statement) Draft {
 	d.Setup, d.Timed, d.Checks = slices.Clone(d.Setup), slices.Clone(d.Timed), slices.Clone(d.Checks)
 	for _, st := range statements {

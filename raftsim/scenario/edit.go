@@ -47,7 +47,7 @@ func (s *Scenario) WithAction(actionTime unit.Time, actionText string) (*Scenari
 		return nil, err
 	}
 	if actionTime < 0 || actionTime > unit.MaxDuration {
-		return nil, &Error{Text: actionTime.String() + " lies outside of every run"}
+		return nil, &Error{Text: actionTime.String() + " is not a possible time in a run"}
 	}
 
 	lines := s.lines
@@ -139,7 +139,7 @@ func parseRuleStatement(r *parser) (string, error) {
 	case err != nil:
 		return "", err
 	case r.sc.findLine("bug") >= 0:
-		return "", errors.New("a scenario has either a bug or its own rules: remove one of the lines")
+		return "", errors.New(`a scenario can't have both "bug" and "rule" lines: remove one of them`)
 	}
 
 	statement, err := parseRuleExpression(r, name)

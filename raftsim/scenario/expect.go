@@ -101,7 +101,7 @@ func parseExpectStatement(r *parser) (string, error) {
 	}
 	isSame := func(earlier expectStatement) bool { return earlier.String() == statement.String() }
 	if slices.ContainsFunc(sc.expects, isSame) {
-		return "", fmt.Errorf("%v is already in an earlier line", statement)
+		return "", fmt.Errorf("%v is already on an earlier line", statement)
 	}
 
 	sc.expects = append(sc.expects, statement)
@@ -156,7 +156,7 @@ func parseExpectCount(r *parser) (expectation, error) {
 		isMetByAbsence := run.counts[i] == 0 && want.contains(0)
 		keyMustBeUsed := p.On != "" && p.Event != trace.OpInvoked.String()
 		if isMetByAbsence && keyMustBeUsed && !run.usesKey(p.On) {
-			return notChecked("no request or watch concerns the key " + syntax.Quote(p.On))
+			return notChecked("no request or watch uses the key " + syntax.Quote(p.On))
 		}
 		return found(strconv.Itoa(run.counts[i]), want.contains(run.counts[i]))
 	}}, err

@@ -36,7 +36,7 @@ func parseExpectIncrements(r *parser) (expectation, error) {
 		}
 		counter := run.tallyIncrements(key)
 		if counter.addsUp() && counter.Acknowledged+counter.TookEffect == 0 {
-			return notChecked("no increment has succeeded")
+			return notChecked("no increment succeeded")
 		}
 		return found(counter.formatSum(), counter.addsUp())
 	}}, err
@@ -53,7 +53,7 @@ func parseExpectBank(r *parser) (expectation, error) {
 	prefix, err := r.NonEmpty("the prefix of the accounts")
 	bank := findWorkload(r.sc, func(w *workload.Bank) bool { return w.Prefix == prefix })
 	if err == nil && bank == nil {
-		err = fmt.Errorf("no client has a bank %s", syntax.Quote(prefix))
+		err = fmt.Errorf("no bank client uses the prefix %s", syntax.Quote(prefix))
 	}
 
 	return expectation{kv.Quote(prefix), func(run *Result) finding {
@@ -62,7 +62,7 @@ func parseExpectBank(r *parser) (expectation, error) {
 			return found(err.Error(), false)
 		}
 		if reads == 0 {
-			return notChecked("no read has found the accounts")
+			return notChecked("no read found the accounts")
 		}
 		return found(fmt.Sprintf("every read finds a total of %d", int64(bank.Accounts)*bank.Balance), true)
 	}}, err

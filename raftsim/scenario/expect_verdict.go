@@ -118,7 +118,7 @@ func (r *Result) whyUnchecked(property string) string {
 	case property == "Responsiveness" && !r.World.Inspector().HasCheckedResponse():
 		return "it needs a request that is answered before any fault, and a network that loses nothing"
 	case r.Elections == 0 && slices.Contains(propertiesOfLeaders, property):
-		return "no member has won an election"
+		return "no member won an election"
 	case check.IsMemberInvariant(property) && config.SkipInvariants:
 		return "a bug or a rule turns the members' own checks off"
 	}

@@ -200,7 +200,7 @@ func parseHintStatement(r *parser) (string, error) {
 	text, err := r.NonEmpty("a sentence in quotes")
 	g := r.sc.lastGoal()
 	if g == nil {
-		return "", errors.New("there is no goal before it: expected a goal, and then its hints")
+		return "", errors.New("there is no goal before it: put each hint after its goal")
 	}
 	g.Hints = append(g.Hints, text)
 	return kv.Quote(text), err
@@ -306,7 +306,7 @@ func parseOfferStatement(r *parser) (string, error) {
 	case err != nil:
 		return "", err
 	case g == nil:
-		return "", errors.New("there is no goal before it: expected a goal, and then its offers")
+		return "", errors.New("there is no goal before it: put each offer after its goal")
 	case len(g.Offers) == maxOffers:
 		return "", fmt.Errorf("too many offers: expected at most %d for a goal", maxOffers)
 	}

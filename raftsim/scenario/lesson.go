@@ -21,8 +21,7 @@ type Mark struct {
 	Name string
 }
 
-// PositionMark is the name of a mark that ends the preparation of a run. Before it, the lab's story has only the
-// captions.
+// PositionMark is the name of the mark that ends a run's setup. Until then, the lab's Story pane shows only captions.
 const PositionMark = "position"
 
 // lesson holds a scenario's captions and bookmarks. They don't affect the run.

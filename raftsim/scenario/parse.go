@@ -403,7 +403,7 @@ func (s *Scenario) checkStatementCounts() error {
 			continue
 		}
 		if before := seen[l.kind.keyword]; before > 0 {
-			return s.errorInLine(i, 0, fmt.Errorf("%s is already in line %d", l.kind.keyword, before))
+			return s.errorInLine(i, 0, fmt.Errorf("%s is already on line %d", l.kind.keyword, before))
 		}
 		seen[l.kind.keyword] = i + 1
 	}

@@ -39,7 +39,7 @@ func parsePinStatement(r *parser) (text string, err error) {
 		p.Key.Term, p.Key.Ordinal, err = parseOrdinal(r)
 	}
 	if err == nil {
-		p.Value, err = parseWord(r, "the choice: a number, 0 is the benign one", parseUint64)
+		p.Value, err = parseWord(r, "a number for the outcome, where 0 is the most harmless", parseUint64)
 	}
 	if err != nil {
 		return "", err
@@ -63,7 +63,7 @@ func parseUint64(text string) (uint64, error) {
 
 // parseOrdinal reads a pair such as 3.7: a Raft term, and the sequence number of a message or choice in that term.
 func parseOrdinal(r *parser) (term, ordinal uint64, err error) {
-	const expected = "its term and number in it, such as 3.7"
+	const expected = "a term and a sequence number, such as 3.7"
 	text, err := r.Next(expected)
 	if err != nil {
 		return 0, 0, err

@@ -376,8 +376,8 @@ func TestWithActionErrors(t *testing.T) {
 		{0, "crash S4", "crash: member \"S4\" does not exist: expected S1, S2, S3 or leader"},
 		{0, "client yu get a", `client: unknown client "yu": did you mean "you"?`},
 		{0, "heal\nrun 1s", `control character '\n': write it as an escape in double quotes`},
-		{-1, "heal", "-1ns lies outside of every run"},
-		{unit.MaxDuration + 1, "heal", "3600.000000001s lies outside of every run"},
+		{-1, "heal", "-1ns is not a possible time in a run"},
+		{unit.MaxDuration + 1, "heal", "3600.000000001s is not a possible time in a run"},
 	}
 
 	for _, test := range tests {

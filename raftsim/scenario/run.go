@@ -223,8 +223,8 @@ func (r *Result) OverallResult() linearize.Result {
 	return r.Verdict.Result
 }
 
-// VerdictName returns OverallResult as a keyword of `expect verdict`. It's "excused" if each violation follows a fault
-// that can cause it and that no replicated system survives.
+// VerdictName returns OverallResult as an `expect verdict` keyword. It returns "excused" if every violation can be
+// explained by an earlier fault that no replicated system survives.
 func (r *Result) VerdictName() string {
 	if c := r.judged.Failure(); c != nil && c.Excuse != nil {
 		return verdictExcused
@@ -232,7 +232,7 @@ func (r *Result) VerdictName() string {
 	return r.OverallResult().String()
 }
 
-// OK reports whether the run has passed: none of its [Result.Checks] has failed, and all that it needs were made.
+// OK reports whether the run passed, meaning that none of its [Result.Checks] failed and all required ones were made.
 func (r *Result) OK() bool { return r.Checks().Status() == check.Passed }
 
 // Hash returns the run's fingerprint, a hash of all its trace events, as 16 hexadecimal digits.

@@ -18,7 +18,7 @@ import (
 type Statement struct {
 	// Keyword is the line's first word, such as "members" or "at". It's empty for a blank line, a comment, or an Input.
 	Keyword string
-	// At is the time of a line that contains an Action, a Caption, a Mark, or an Input. It has only one of the four.
+	// At is the line's time, if it contains an Action, a Caption, a Mark, or an Input (never more than one of them).
 	At      unit.Time
 	Action  action.Action
 	Caption string
@@ -33,7 +33,7 @@ type Statement struct {
 	above []Statement
 }
 
-// The comments that the lab gives a meaning to. The simulator ignores them like any other comment.
+// Comments that have a special meaning in the lab. The simulator ignores them like any other comment.
 const (
 	// AnswerComment marks the caption that answers the question in the scenario's opening comment.
 	AnswerComment = "answer"
@@ -46,8 +46,8 @@ const (
 	ShellComment = "etcdctl"
 )
 
-// Input is something that the lab's visitor did without the simulator, such as typing a command. It's saved as a
-// comment: `# at 2s type Ann "etcdctl get lunch"`.
+// Input is something that a lab user did outside the simulator, such as typing a command. It's saved as a comment: `#
+// at 2s type Ann "etcdctl get lunch"`.
 type Input struct {
 	// Kind is "type", "input", "stop", "connect", or "wait". A wait has no Client.
 	Kind, Client, Text string
@@ -239,8 +239,8 @@ func (st Statement) WithoutLimit() Statement {
 	return st
 }
 
-// Shortenings yields the settings that result from deleting up to three consecutive words after the keyword. Most won't
-// be valid. There are none for a rule, which would become a different rule.
+// Shortenings yields the settings that result from deleting up to three consecutive words after the keyword, most of
+// which won't be valid. It yields nothing for a rule, since deleting words would produce a different rule.
 func (st Statement) Shortenings() iter.Seq[Statement] {
 	const maxDeleted = 3
 	words := strings.Fields(st.args)

@@ -16,7 +16,7 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/workload"
 )
 
-// String returns the notes and the checks of the run, one per line, and last whether it has passed.
+// String returns the run's notes and checks, one per line, followed by whether it passed.
 func (r *Result) String() string {
 	var text strings.Builder
 	for _, note := range r.Notes() {
@@ -36,7 +36,7 @@ func (r *Result) Notes() (notes []string) {
 		notes = append(notes, "The scenario injects a bug into the cluster: "+bug+".")
 	}
 	if n := len(r.staleWrites(anyLock)); n > 0 {
-		notes = append(notes, fmt.Sprintf("A lock has not protected its resource from %s of a former holder.",
+		notes = append(notes, fmt.Sprintf("A lock failed to protect its resource from %s by a former holder.",
 			english.Count(n, "write")))
 	}
 	for _, c := range r.Counters {
@@ -47,7 +47,7 @@ func (r *Result) Notes() (notes []string) {
 		}
 	}
 	if r.overflows > 0 {
-		notes = append(notes, "Overloaded links have dropped "+english.Count(r.overflows, "message")+".")
+		notes = append(notes, "Overloaded links dropped "+english.Count(r.overflows, "message")+".")
 	}
 	return notes
 }
@@ -89,8 +89,8 @@ func (r *Result) ViolatedProperty() string {
 	return ""
 }
 
-// Highlights returns the operations that explain the result of the run, by their history index. Each has a remark: the
-// number by which a violation refers to it, or that it is a write of a former lock holder.
+// Highlights returns the operations that explain the run's result, keyed by history index. Each value is a remark that
+// either gives the number by which a violation refers to the operation or marks it as a write by a former lock holder.
 func (r *Result) Highlights() map[int]string {
 	remarks := map[int]string{}
 	for _, op := range r.staleWrites(anyLock) {

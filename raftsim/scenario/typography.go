@@ -15,11 +15,11 @@ import (
 // maxTypographicWords limits how many words are reported, because a saved run can repeat the mistake on every line.
 const maxTypographicWords = 10
 
-// TypographyChecks returns a check that prevents a verdict for each of the first few typographic words in s. Those are
-// unquoted words with a curly quote, a long dash, or a no-break space that was probably meant as syntax. The character
-// becomes part of the word, so `expect absent ‘x’` tests the wrong key.
+// TypographyChecks looks for unquoted words that contain a curly quote, a long dash, or a no-break space that was
+// probably meant as syntax. Such a character becomes part of the word, so `expect absent ‘x’` would test the wrong key.
+// For each of the first few such words, it returns a check that prevents a verdict.
 //
-// Such words still parse because stored scenarios contain them. [Scenario.Format] and [Scenario.Statements] put them
+// These words still parse because stored scenarios contain them. [Scenario.Format] and [Scenario.Statements] put them
 // in quotes, so call this method on the original.
 func (s *Scenario) TypographyChecks() (checks check.List) {
 	var found typographicWords

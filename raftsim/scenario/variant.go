@@ -23,7 +23,7 @@ const (
 	maxTotalBytes = 4 * MaxBytes
 )
 
-// Variant is a scenario with the changes of one `variant` statement. It has no variants of its own.
+// Variant is a scenario with the changes from one `variant` statement applied. It contains no further variants.
 type Variant struct {
 	Name     string
 	Scenario *Scenario
@@ -47,8 +47,8 @@ func parseWithStatement(r *parser) (text string, err error) {
 	return strings.TrimRight(strings.TrimSuffix(text, r.line.comment), " \t"), nil
 }
 
-// Variants returns a scenario for each `variant` statement. Without any, it returns s under the name "". The error is
-// an *Error at the line that makes a variant invalid.
+// Variants returns a scenario for each `variant` statement or, if there are none, s itself under the name "". The error
+// is an *Error that points to the line that makes a variant invalid.
 func (s *Scenario) Variants() (variants []Variant, err error) {
 	var starts []int
 	var changes [][]draftLine

@@ -13,9 +13,9 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/workload"
 )
 
-// Write formats c as a scenario that runs for the given length, with sorted actions and without default settings.
-// c.Rules holds functions, which can't be written, so bug must name the injected bug, if any. Write returns an error
-// if scenario syntax can't express c, for example because of a custom workload.
+// Write formats c as a scenario that runs for the given length, sorting the actions and omitting default settings. The
+// functions in c.Rules can't be written, so bug must name the injected bug, if any. Write returns an error if scenario
+// syntax can't express c, for example because of a custom workload.
 func Write(c *raftsim.Config, length unit.Time, bug string) (string, error) {
 	w := describe(c, length, bug)
 	if w.unsupported != "" {

@@ -22,7 +22,7 @@ type Event struct {
 	Client string
 	// Op is the history index of the client operation that the event concerns.
 	Op int
-	// N depends on Kind: for example a message ID, a number of bytes, or how often the member has started.
+	// N depends on Kind. It can be a message ID, a number of bytes, or how many times the member has started.
 	N uint64
 	// Cause is the reason why a message was dropped or an action skipped.
 	Cause Cause
@@ -64,7 +64,7 @@ type Event struct {
 	Members *raft.Configuration
 }
 
-// Kind says what an Event reports, and thereby which of the Event's fields are set.
+// Kind identifies what an Event reports and therefore which of its fields are set.
 type Kind uint8
 
 // The kinds of events.
@@ -72,7 +72,7 @@ const (
 	// MemberStarted reports that a member's process started. Event.N counts its starts; Event.Term and Event.Index
 	// are its recovered term and last log index.
 	MemberStarted Kind = iota
-	// StartFailed: Member can't start from its disk, because of Err.
+	// StartFailed reports that a member can't start from its disk. Event.Err is the reason.
 	StartFailed
 	// DataLossDetected reports that a restarting member found part of its log missing. Event.Index and Event.Term say
 	// where the log used to end. Event.Err is set if the member's snapshot is unreadable.
@@ -80,14 +80,14 @@ const (
 	// DataLossUndetected reports that a member silently lost acknowledged data, but that the cluster can tolerate the
 	// loss. Event.Index and Event.Term are the log index and term that the member had acknowledged.
 	DataLossUndetected
-	// FaultSkipped: a disk fault of Member was undone, because it would have silently lost data that the cluster
+	// FaultSkipped reports that a member's disk fault was undone. It would have silently lost data that the cluster
 	// relies on, which is outside the fault model.
 	FaultSkipped
 	// BeyondModel reports a fault that Raft is not designed to survive. See raftsim.Excuse.
 	BeyondModel
-	// MemberCrashed: Member lost power.
+	// MemberCrashed reports that a member lost power.
 	MemberCrashed
-	// TimerFired: a timer of Member expired.
+	// TimerFired reports that one of a member's timers expired.
 	TimerFired
 	// RoleChanged reports a member's new Raft role or term. If a new leader appends no no-op entry, Event.N counts
 	// the entries that it can't commit until a client sends a request.
@@ -97,16 +97,15 @@ const (
 	MessageSent
 	MessageDelivered
 	MessageDropped
-	// DiskWritten: Member appended N bytes to its log.
+	// DiskWritten reports that a member appended Event.N bytes to its log.
 	DiskWritten
 	// DiskSynced reports that a member's fsync completed. Event.N is 1 for a snapshot file, and 0 for the WAL.
 	DiskSynced
-	// DiskFailed: a write or sync of Member failed with Err, and Member stopped.
+	// DiskFailed reports that a member stopped because a write or sync failed with Event.Err.
 	DiskFailed
 	// SnapshotSaved reports that a member saved a snapshot of Event.N bytes, which covers its log up to Event.Index.
 	SnapshotSaved
-	// SnapshotDamaged: Member could not read its snapshot to send it to another member, and
-	// makes a new one.
+	// SnapshotDamaged reports that a member couldn't read its snapshot in order to send it and is making a new one.
 	SnapshotDamaged
 	// SnapshotInstalled reports that a member installed a peer's snapshot, which covers the log up to Event.Index.
 	SnapshotInstalled
@@ -114,7 +113,7 @@ const (
 	LinkFlapped
 	// MembersChanged reports that a new membership configuration, Event.Members, was committed at Event.Index.
 	MembersChanged
-	// EntryApplied: Member applied the log entry at Index to its state machine.
+	// EntryApplied reports that a member applied the log entry at Event.Index to its state machine.
 	EntryApplied
 	// OpInvoked reports that a client began an operation by sending its request to a member.
 	OpInvoked
@@ -124,10 +123,9 @@ const (
 	OpRetried
 	// OpCompleted reports that a client received a successful response, Event.Response.
 	OpCompleted
-	// OpRefused: Client received a definite error: the operation had no effect.
+	// OpRefused reports that a client received a definite error, so the operation had no effect.
 	OpRefused
-	// OpUnknown: Client stopped waiting or lost its connection: the operation may have taken
-	// effect.
+	// OpUnknown reports that a client stopped waiting or lost its connection. The operation might have taken effect.
 	OpUnknown
 	// WatchOpened reports that a client opened a watch stream. Event.N is the stream's ID.
 	WatchOpened
@@ -139,7 +137,7 @@ const (
 	LockClaimed
 	// LockReleased reports that a client no longer believes it holds the distributed lock in Event.Claim.
 	LockReleased
-	// ClientResumed: Client continues after a pause.
+	// ClientResumed reports that a client is continuing after a pause.
 	ClientResumed
 	// ActionDone reports that the simulator executed Event.Action, such as a crash or a partition.
 	ActionDone
@@ -150,10 +148,10 @@ const (
 	// Event.Reason, if set, names the raised alarms, and the members whose states differ or were not compared. The
 	// check continues, and may withdraw this result; see raftsim.Inspector.SettleResult.
 	Settled
-	// QuorumLost: the cluster did not recover after action.Settle. That is no violation, because the running voters
-	// with intact data can't elect a leader.
+	// QuorumLost reports that the cluster didn't recover after action.Settle because the running voters with intact
+	// data can't elect a leader. This isn't a violation.
 	QuorumLost
-	// PropertyViolated: a check failed; Err is the *Violation.
+	// PropertyViolated reports that a check failed. Event.Err is the *Violation.
 	PropertyViolated
 	// ReconfigureBlocked reports that a membership change is overdue. Event.Err says what it is waiting for.
 	ReconfigureBlocked
@@ -162,28 +160,29 @@ const (
 	ActionWithoutEffect
 	// DiskStalled reports that a slow WAL fsync blocks the leader, which sends no heartbeats until the fsync ends.
 	DiskStalled
-	// AlarmRaised: Member has raised an alarm, such as NOSPACE. Request is the kv.AlarmRequest.
+	// AlarmRaised reports that a member raised an alarm, such as NOSPACE. Event.Request is the kv.AlarmRequest.
 	AlarmRaised
-	// MemberRemoved: Member stops permanently, because it was removed from the cluster. It learned that from Peer, or
-	// from its own log if Peer is 0.
+	// MemberRemoved reports that a member stopped permanently because it was removed from the cluster. It learned this
+	// from Event.Peer, or from its own log if Event.Peer is 0.
 	MemberRemoved
 	// ClusterCreated reports that disaster recovery formed a new cluster, which keeps the committed log up to
 	// Event.Index. Event.N counts the acknowledged writes that were lost.
 	ClusterCreated
 	// OpLost reports that disaster recovery discarded a write that had been acknowledged to a client.
 	OpLost
-	// ClusterSplit: Member leads a cluster that disaster recovery has replaced (split brain).
+	// ClusterSplit reports that a member leads a cluster that disaster recovery has replaced (split brain).
 	ClusterSplit
-	// TransferBlocked: Member has begun a leadership transfer to Peer, which can't proceed now because of Cause. The
-	// event does not affect the run's hash.
+	// TransferBlocked reports that a leadership transfer from Event.Member to Event.Peer has begun but can't proceed
+	// because of Event.Cause. The event does not affect the run's hash.
 	TransferBlocked
-	// TransferAborted: Member has given up a leadership transfer to Peer. The event does not affect the run's hash.
+	// TransferAborted reports that a member abandoned a leadership transfer to Event.Peer. The event does not affect
+	// the run's hash.
 	TransferAborted
-	// LivenessUnchecked: the cluster did not recover after action.Settle. That is no violation, because Raft does not
-	// guarantee it under the conditions that Err describes.
+	// LivenessUnchecked reports that the cluster didn't recover after action.Settle. This isn't a violation, because
+	// Raft doesn't guarantee recovery under the conditions that Event.Err describes.
 	LivenessUnchecked
-	// SettleWithdrawn: a cluster that had settled no longer meets the requirement that Event.Reason describes. The
-	// event does not affect the run's hash.
+	// SettleWithdrawn reports that a cluster that had settled no longer meets the requirement that Event.Reason
+	// describes. The event does not affect the run's hash.
 	SettleWithdrawn
 )
 

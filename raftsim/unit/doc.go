@@ -1,7 +1,7 @@
-// Package unit defines the quantities of a simulation and their text form: virtual time, ranges of durations,
-// probabilities, sizes and clock rates.
+// Package unit defines the quantities used in a simulation and how they're written: virtual time, duration ranges,
+// probabilities, sizes, and clock rates.
 //
-// A run must be identical on every machine, and a scenario must print back exactly as it was parsed. So all quantities
-// are integers, never floating-point numbers: a [Time] counts nanoseconds, and a [PerMillion] millionths. Formatting
-// picks a convenient unit and never rounds: 1500*Microsecond is "1.5ms", and 1000 bytes are "1000B".
+// Because a run must be identical on every machine and a scenario must print back exactly as it was parsed, all
+// quantities are integers. A [Time] counts nanoseconds, and a [PerMillion] counts millionths. Formatting picks a
+// convenient unit but never rounds, so 1500*Microsecond is "1.5ms" and 1000 bytes is "1000B".
 package unit

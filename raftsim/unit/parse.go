@@ -28,7 +28,8 @@ func parseTime(text string, limit Time, limitName string) (Time, error) {
 	digits := strings.TrimRight(text, "mnsuµ")
 	size, ok := timeSuffixes[text[len(digits):]]
 	if !ok {
-		return 0, fmt.Errorf("%s is not a time: expected one such as 20ms or 1.5s, in ns, us, ms, s or m",
+		return 0, fmt.Errorf("%s is not a time: expected a number and a unit (ns, us, ms, s, or m), such as 20ms or "+
+			"1.5s",
 			syntax.Quote(text))
 	}
 
@@ -132,7 +133,7 @@ func ParsePPM(text string) (int64, error) {
 	digits, ok := strings.CutSuffix(text, "ppm")
 	n, err := strconv.ParseInt(digits, 10, 64)
 	if !ok || !syntax.IsDigits(digits) || err != nil {
-		return 0, fmt.Errorf("%s is not a number of millionths: expected one such as 100ppm", syntax.Quote(text))
+		return 0, fmt.Errorf("%s is not in parts per million: expected a value such as 100ppm", syntax.Quote(text))
 	}
 	if n > MaxDrift {
 		return 0, fmt.Errorf("%s is more than %dppm", syntax.Quote(text), MaxDrift)
@@ -178,7 +179,7 @@ func ParseSize(text string) (int64, error) {
 		}
 		return n * u.size, nil
 	}
-	return 0, fmt.Errorf("%s is not a size: expected one such as 512B or 64KiB, a whole number of B, KiB, MiB or GiB",
+	return 0, fmt.Errorf("%s is not a size: expected a whole number and a unit (B, KiB, MiB, or GiB), such as 64KiB",
 		syntax.Quote(text))
 }
 

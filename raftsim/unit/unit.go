@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// Time is a moment in virtual time or a duration, in nanoseconds. A run starts at 0. The clocks
-// of members run ahead or behind, so their readings have another type, [time.Duration].
+// Time is a moment in virtual time or a duration, in nanoseconds. A run starts at 0. Members' clocks can run ahead or
+// behind, so their readings use a different type, [time.Duration].
 type Time int64
 
 // Units of virtual time.
@@ -35,7 +35,7 @@ func (s Range) Validate() error {
 // PerMillion is a probability in millionths. Write 5*Percent for 5%.
 type PerMillion uint32
 
-// Percent is a probability of 1%, and Always one of 100%. Use them as in 5*Percent or Always/2.
+// Percent and Always are probabilities of 1% and 100%. Use them as in 5*Percent or Always/2.
 const (
 	Percent PerMillion = 10_000
 	Always  PerMillion = 1_000_000
@@ -68,7 +68,7 @@ func (s Range) String() string {
 	return s.Min.String() + ".." + s.Max.String()
 }
 
-// String returns the probability in per cent: 0.5%.
+// String returns the probability as a percentage, such as 0.5%.
 func (c PerMillion) String() string { return formatDecimal(int64(c), int64(Always/100)) + "%" }
 
 // formatDecimal returns n/scale as a decimal number. scale must be a power of ten.

@@ -10,10 +10,9 @@ import (
 	"github.com/castaway-kv/castaway/raftsim"
 )
 
-// Bank transfers money between accounts, each of which is a key. The client reads all accounts,
-// and creates them if there are none. Then it transfers a random amount between two of them, in
-// a transaction that compares both mod revisions with those that it has read. The transaction
-// fails if another client was faster. The total never changes.
+// Bank transfers money between accounts, each of which is a key, without ever changing the total. The client reads all
+// accounts, creating them if there are none, and then transfers a random amount between two of them. Its transaction
+// checks that neither mod revision has changed since the read, so it fails if another client was faster.
 type Bank struct {
 	// Prefix is the common prefix of the account keys. Account i has the key Prefix + i, counting from 0.
 	Prefix string
@@ -132,7 +131,7 @@ func (b *Bank) Validate() error {
 // String reports how many transfers the client has completed.
 func (b *Bank) String() string { return fmt.Sprintf("bank: %d transfers done", b.completed) }
 
-// BankKeepsMoney names the invariant that a read of all accounts misses none, and sums to the initial total.
+// BankKeepsMoney is the invariant that a read of all accounts finds every one and that they sum to the initial total.
 const BankKeepsMoney linearize.PropertyName = "BankKeepsMoney"
 
 // Invariant returns the check that transfers never change the total balance. It implements raftsim.CheckedWorkload.

@@ -10,14 +10,13 @@ import (
 	"github.com/castaway-kv/castaway/raftsim"
 )
 
-// CASCounter increments a counter with compare-and-swap. The client reads the counter, and
-// writes the next number in a transaction that compares the value with the one that was read.
-// If there was no value, it compares the create revision with 0. If another client was faster,
-// it tries again. If the outcome is unknown, it does not repeat the increment, which could then
-// count twice.
+// CASCounter increments a counter with compare-and-swap. The client reads the counter and writes the next number in a
+// transaction that checks that the value hasn't changed (or, if the key was missing, that its create revision is 0). It
+// tries again if another client was faster, but not if the outcome is unknown, since the increment could then count
+// twice.
 //
-// With Else, the transaction itself reads the counter if another client was faster. The client then
-// knows the value after each response, and needs no other reads.
+// With Else, a failed transaction reads the counter itself. The client then knows the value after each response and
+// needs no separate reads.
 type CASCounter struct {
 	// Key is the key that stores the counter. A missing key counts as 0. The client stops if the value is not a
 	// number.

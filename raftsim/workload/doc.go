@@ -1,6 +1,6 @@
-// Package workload contains workloads for the clients of package raftsim: counters, registers,
-// a bank, locks, leases, elections, and a mix of all requests.
+// Package workload contains ready-made workloads for raftsim's clients: counters, registers, a bank, locks, leases,
+// elections, and a mix of all requests.
 //
-// Each is a [raftsim.Workload], for the field Workload of a [raftsim.Client]. Some of them guarantee an invariant of
-// the whole run, for example that a bank never loses money. It is checked with the run; see [raftsim.Invariant].
+// Each is a [raftsim.Workload] that you assign to the Workload field of a [raftsim.Client]. Some guarantee an
+// invariant, such as that a bank never loses money, which is checked along with the run; see [raftsim.Invariant].
 package workload

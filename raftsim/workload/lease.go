@@ -9,8 +9,8 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// Lease is a service registration workload: the client attaches a key to a lease, keeps the lease alive, and
-// occasionally queries its TTL. Then it either revokes the lease, or lets it expire and reads the key again.
+// Lease imitates a service that registers itself. The client attaches a key to a lease and keeps the lease alive,
+// occasionally querying its TTL. It then either revokes the lease or lets it expire and reads the key again.
 type Lease struct {
 	// Prefix, followed by the client's name, is the key under which the client registers.
 	Prefix string

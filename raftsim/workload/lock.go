@@ -13,19 +13,18 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// Lock acquires a lock repeatedly, and writes to a resource while it holds the lock. The lock
-// is a key that a client creates if it does not exist. It is attached to a lease that the
-// holder keeps alive:
+// Lock repeatedly acquires a lock and writes to a resource while holding it. The lock is a key that a client creates if
+// it doesn't exist, attached to a lease that the holder keeps alive:
 //
 //	grant ─► acquire ─┬─ taken: again later, the lease kept alive
 //	                  └─ held ─► work ─► write ─► work ─► write … ─► release
 //
-// A client stops believing that it holds the lock when the lease may have expired by its own
-// clock, or when it learns that the lease or the lock is gone. But it checks that before it
-// works, not afterwards. If it is paused in between, it writes although another client may hold
-// the lock by then. With Fenced, the store rejects such a write: it is a transaction that
-// compares the create revision of the lock's key, the fencing token. Without Fenced, it is a
-// plain put.
+// A client stops believing that it holds the lock when its own clock says that the lease might have expired, or when it
+// learns that the lease or the lock is gone. It checks this before working but not afterward, so if it's paused in
+// between, it will write even though another client might hold the lock by then.
+//
+// Without Fenced, that write is a plain put. With Fenced, the store rejects it, because the write is a transaction that
+// checks the fencing token (the create revision of the lock's key).
 type Lock struct {
 	// Key is the lock's key, and Resource the key that the lock protects. Each value written to Resource starts with
 	// the writer's fencing token.

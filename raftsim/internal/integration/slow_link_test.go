@@ -76,7 +76,7 @@ func TestFollowerCatchesUpThroughLongQueue(t *testing.T) {
 
 func TestSummaryCountsOverflows(t *testing.T) {
 	r := runLines(t, "timing election 150ms..300ms heartbeat 1ms; at 100ms link S2 > S1 bandwidth 1B; run 5s", nil)
-	if !strings.Contains(r.String(), "Overloaded links have dropped ") {
+	if !strings.Contains(r.String(), "Overloaded links dropped ") {
 		t.Errorf("the summary does not mention the dropped messages:\n%v", r)
 	}
 }

@@ -176,7 +176,7 @@ func TestNewRejectsInvalidConfig(t *testing.T) {
 		})},
 		{"raftsim: client a: think: 2 to 1 ns is not a range between 0 and 1 h", withClient(func(c *Client) { c.Think = unit.Range{Min: 2, Max: 1} })},
 		{"raftsim: client a: retries: -1 is not between 0 and 1000", withClient(func(c *Client) { c.Retries = -1 })},
-		{"raftsim: client a: entry: member S4 does not exist: there are S1 to S3", withClient(func(c *Client) { c.Endpoint = 4 })},
+		{"raftsim: client a: entry: member S4 does not exist: the members are S1 to S3", withClient(func(c *Client) { c.Endpoint = 4 })},
 		{"raftsim: rules: Client is not set: use StandardRules", func(c *Config) { c.Rules.Client = ClientRules{} }},
 		{`raftsim: schedule: client "x" does not exist`, func(c *Config) {
 			c.Schedule = []action.Scheduled{{At: 0, Action: action.PauseClient{Client: "x", For: unit.Second}}}
@@ -193,7 +193,7 @@ func TestNewRejectsInvalidConfig(t *testing.T) {
 			c.Schedule = []action.Scheduled{{At: 5, Action: action.Crash{}}}
 		}},
 		{"raftsim: schedule: the action at 5 ns is missing", func(c *Config) { c.Schedule = []action.Scheduled{{At: 5}} }},
-		{"raftsim: schedule: member S4 does not exist: there are S1 to S3", func(c *Config) { c.Schedule = []action.Scheduled{{At: 0, Action: action.Crash{Member: 4}}} }},
+		{"raftsim: schedule: member S4 does not exist: the members are S1 to S3", func(c *Config) { c.Schedule = []action.Scheduled{{At: 0, Action: action.Crash{Member: 4}}} }},
 		{"raftsim: schedule: S2 is in both groups", func(c *Config) {
 			c.Schedule = []action.Scheduled{{At: 0, Action: action.Partition{A: []action.Target{1, 2}, B: []action.Target{2}}}}
 		}},
