@@ -11,7 +11,7 @@
   // The build can't lower these.
   const features = ["selector(:has(a))", "(color: color-mix(in oklab, red, blue))", "(height: 1lh)"];
   if (!(window.DecompressionStream && [].toSorted && features.every((f) => CSS.supports(f)))) {
-    replacePage("This browser is too old for Castaway, which needs BROWSERS, or a newer browser.");
+    replacePage("This browser is too old for Castaway, which needs at least BROWSERS.");
   }
 
   // A host or an extension may add files from elsewhere. The policy blocks them, and the page works without them.
@@ -24,7 +24,7 @@
     "error",
     (event) => {
       if (!isOwnFile(event.target)) return;
-      replacePage("This page could not be loaded. Check your connection. ");
+      replacePage("This page couldn't be loaded. Check your connection. ");
       const retry = document.body.appendChild(document.createElement("button"));
       retry.textContent = "Try again";
       retry.onclick = () => location.reload();

@@ -41,8 +41,8 @@ test("front page: three quick clicks stop the cluster, but lose nothing", async 
 test("front page: its figure works on a slide, by keyboard and without motion", async ({ page, p }) => {
   await page.emulateMedia({ reducedMotion: "reduce" });
   await p.openFront();
-  await expect(button(page, "Copy the figure for a slide")).toBeInViewport();
-  await button(page, "Copy the figure for a slide").click();
+  await expect(button(page, "Embed this diagram")).toBeInViewport();
+  await button(page, "Embed this diagram").click();
   const [, src] = /^<iframe src="(.+\?figure)" /.exec(await page.locator(".embed code").textContent()) ?? [];
   await p.openFront(src);
   await expect(page.locator("a:visible, .embed:visible")).toHaveCount(0);

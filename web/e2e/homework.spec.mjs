@@ -50,11 +50,11 @@ test("a homework link shows its task, and the link of a run that is done gets fu
   };
   const solution = `${task}at 0.3s crash S3 S4\nat 0.4s client you@S1 put x 1\n`;
   await playWith(solution + "at 0.4s heal\n".repeat(9));
-  await expect(panel).toContainText("This run does not count: more than 8 of the run's actions");
+  await expect(panel).toContainText("This run doesn’t count: more than 8 of the run's actions");
   await expect(reached).toHaveCount(0);
   await screenshot(page, "task-rejected");
   await playWith(`${solution}seed 9\n`);
-  await expect(panel).toContainText('This run does not count: this run has "seed 9"');
+  await expect(panel).toContainText('This run doesn’t count: this run has "seed 9"');
   await playWith(solution);
   await expect(panel).toContainText("Done.");
   await expect(reached).toHaveCount(2);

@@ -40,7 +40,7 @@ test("a live cluster shows its clients and accepts faults", async ({ page, p, se
   await page.getByRole("slider").press("Home");
   await expect(p.lastStep()).toContainText("The cluster starts");
   await p.choose("S1", "Crash");
-  await expect(p.notice()).toContainText("The cluster has moved on");
+  await expect(p.notice()).toContainText("You’re viewing the cluster’s past");
   await p.choose("To the present");
   await expect(p.button("Reconnect all")).toBeVisible();
 

@@ -130,7 +130,9 @@ test("a page survives the failure of a file that a host or an extension adds", a
 test("an old browser gets a sentence", async ({ page }) => {
   await page.addInitScript("delete Array.prototype.toSorted");
   await page.goto("./", { waitUntil: "commit" });
-  await expect(page.locator("body")).toHaveText(/^This browser is too old.*Safari 16.4.*newer browser.$/);
+  await expect(page.locator("body")).toHaveText(
+    /^This browser is too old.*at least Safari 16.4.*Chrome 111.$/,
+  );
 });
 
 test("the address has the last answer, although the browser limits changes", async ({ page }) => {

@@ -27,8 +27,8 @@ test("an entry of Figure 8 is lost, and the lab plays on from the table", main, 
   await expect(page.getByRole("heading", { name: "How #2 of term 2 is lost" })).toBeVisible();
 
   await page.goBack();
-  await button(page, "Play on in the lab").click();
-  const logs = page.getByRole("img", { name: /The term of each entry/ });
+  await button(page, "Continue in the lab").click();
+  const logs = page.getByRole("img", { name: /showing the term of each entry/ });
   await expect(logs).toHaveAccessibleName(/S1, the leader: 1 2 4\. S2: 1 2\. S3: 1 2\. S4: 1\. S5: 1 3\.$/);
   await expect(page.locator(".story")).toContainText("S5 wins term 3 with 3 votes");
   await expect(page.locator(".story")).not.toContainText("Restart");
@@ -104,7 +104,7 @@ test("the figure is saved with or without its answers", async ({ page }) => {
   expect(await save("SVG")).toContain("S1, S2, S4 or S5.");
   expect(await save("PNG")).toMatch(/^.PNG/);
 
-  await page.getByLabel("With the answers").uncheck();
+  await page.getByLabel("Include the answers").uncheck();
   const question = await save("SVG");
   expect(question).toContain("leads term 8");
   expect(question).not.toMatch(/S5\.|votes|safe|dasharray="[^n]|var\(|oklab/);
@@ -123,7 +123,7 @@ test("on a phone, a wrong answer gets its counterexample", async ({ page }) => {
   await expect(explanation(page)).toContainText("is gone from every log");
   for (const name of ["Back to the table", String(safe), "Check"]) await button(page, name).click();
   await expect(explanation(page)).toContainText("That is right.");
-  await button(page, "Next position").click();
+  await button(page, "Next table").click();
   await expect(page).not.toHaveURL(/seed=b1$/);
   expect(await page.evaluate(() => document.documentElement.scrollWidth)).toBe(phone.width);
 });

@@ -56,7 +56,7 @@ test("a ready question has the terminal's numbers, and a dot replays its run", a
   await p.open("lab.html");
   await openStopped(p);
   await button(page, "Continue").click();
-  await expect(verdict(page)).toHaveText("All 100 passed, without a response to check");
+  await expect(verdict(page)).toHaveText("All 100 passed, with no responses to check");
   expect(String(await download(page, "Save CSV"))).toBe(inTerminal("--csv"));
 
   const cells = /^150–155 ms.*/m.exec(inTerminal("--measure", "no-leader"))[0].split(/ {2,}/);
@@ -80,7 +80,7 @@ test("a ready question has the terminal's numbers, and a dot replays its run", a
 
   await p.withEngineHeld(async () => {
     await page.goBack();
-    await expect(verdict(page)).toHaveText("All 100 passed, without a response to check");
+    await expect(verdict(page)).toHaveText("All 100 passed, with no responses to check");
   });
   await p.settled();
   await page.locator(".p-selected .p-accent").click();
@@ -124,14 +124,14 @@ test("the user's own run can be varied and shared, and survives a replay", async
   await expect(page.locator(".run-card")).toContainText("elections 9 does not hold");
   await checkLooks(page, "many-runs-failing");
 
-  await page.getByLabel("Measurement").selectOption("terms");
+  await page.getByLabel("Metric").selectOption("terms");
   await p.useTool("Share");
   const { hash } = new URL(await page.getByLabel("Link").inputValue());
   await audit(page, "sharing an experiment", ".menu");
   expect((await download(page, "Save the plot as PNG")).readUInt32BE(16), "the image's width").toBe(2560);
   await other.page.goto(`file://${join(root, "bin", "site", "castaway.html")}${hash}`);
   await expect(verdict(other.page)).toHaveText("20 of 60 failed");
-  await expect(other.page.getByLabel("Measurement")).toHaveValue("terms");
+  await expect(other.page.getByLabel("Metric")).toHaveValue("terms");
 
   await plot(page).press("Enter");
   await expect(page.locator(".f-member")).toHaveCount(3);
@@ -157,7 +157,7 @@ test("lesson 4 ends with a slider, and loads the plot only then", async ({ page,
   expect(requests.join()).toContain("dot-plot");
   await checkLooks(page, "randomness");
   await page.getByRole("slider").press("Home");
-  await expect(page.locator(".randomness")).toContainText("In 200 of 200 runs, nobody has won");
+  await expect(page.locator(".randomness")).toContainText("In 200 of 200 runs, nobody wins");
   await page.getByRole("slider").press("End");
-  await expect(page.locator(".randomness")).toContainText("All 200 runs have a winner");
+  await expect(page.locator(".randomness")).toContainText("All 200 runs elect a leader");
 });

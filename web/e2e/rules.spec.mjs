@@ -12,7 +12,7 @@ const mark = (page, name) => page.locator(".w-sheet").getByRole("img", { name, e
 
 test("a wrong rule is refuted as it is natively, by keyboard", main, async ({ page }) => {
   await page.goto("learn.html");
-  await page.getByText("more lessons, and Figure 2").click();
+  await page.getByText("more lessons and Figure 2").click();
   await page.getByRole("link", { name: "Write Figure 2" }).click();
   const grant = page.getByLabel("Then grant the vote if");
   await grant.pressSequentially("candidate.lastI");
@@ -25,7 +25,7 @@ test("a wrong rule is refuted as it is natively, by keyboard", main, async ({ pa
 
   await expect(page.locator(".w-verdicts h2")).toHaveText("Rule 4 is not safe");
   await expect(mark(page, "refuted")).toHaveCount(1);
-  await expect(page.locator(".w-evaluation")).toContainText("You did not use candidate.lastTerm");
+  await expect(page.locator(".w-evaluation")).toContainText("You didn’t use candidate.lastTerm");
   await audit(page, "a counterexample");
   await screenshot(page, "rules");
 

@@ -256,7 +256,7 @@ test.describe(() => {
   test("reports an engine that fails to load", async ({ page }) => {
     await page.route("**/castaway-*.wasm", (route) => route.fulfill({ status: 404 }));
     await page.goto("lab.html");
-    await expect(page.locator(".engine-alert")).toContainText("could not be loaded (status 404)");
+    await expect(page.locator(".engine-alert")).toContainText("couldn’t be loaded (status 404)");
   });
 });
 
@@ -275,7 +275,7 @@ test("an engine that crashes or hangs can be started again", async ({ page, p })
   await openFile(p, `${faultFree}# crash\n`);
   await restart("out of memory");
   await openFile(p, `${faultFree}# hang\n`);
-  for (const name of ["Stop here", "End the engine"]) await page.getByRole("button", { name }).click();
+  for (const name of ["Stop here", "Force stop"]) await page.getByRole("button", { name }).click();
   await restart("it was stopped");
 });
 

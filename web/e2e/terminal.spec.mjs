@@ -80,7 +80,8 @@ test("data survives a reload and a restart, until it is erased", main, async ({ 
   await button(page, "Erase").click();
   await button(page, "Erase everything").click();
   await expect(output(second)).toContainText("Another tab has erased the store");
-  for (const tab of [page, second]) await expect(tab.locator(".empty")).toContainText("is at revision 1.");
+  for (const tab of [page, second])
+    await expect(tab.locator(".empty")).toContainText("is empty at revision 1.");
 });
 
 test("a downloaded store loads elsewhere, and replaces data only with permission", async ({
@@ -112,9 +113,9 @@ test("a downloaded store loads elsewhere, and replaces data only with permission
   for (const [bad, reason] of [
     [snapshot.subarray(0, -3), /damaged/],
     [withAuthentication, /authentication/],
-    [fromEtcd, /isn’t a file from this page’s Download button.*castaway restore/],
-    [Buffer.from("hello"), /isn’t a file from/],
-    [Buffer.alloc(0), /isn’t a file from/],
+    [fromEtcd, /didn’t come from this page’s Download button.*castaway restore/],
+    [Buffer.from("hello"), /didn’t come from/],
+    [Buffer.alloc(0), /didn’t come from/],
   ]) {
     await run(page, "clear");
     await load(page, bad);

@@ -160,7 +160,7 @@ test.describe("the lab", () => {
       await expect(p.editor()).toHaveValue("# ESSAY");
       const next = new Playground(await context.newPage());
       for (const tab of [p, second]) await close(tab.page);
-      await expectRuns(await next.open(), ["unrun text · # OTHER", "unrun text · # ESSAY"]);
+      await expectRuns(await next.open(), ["text not yet run · # OTHER", "text not yet run · # ESSAY"]);
     });
   }
 
@@ -273,7 +273,7 @@ test.describe("the lab", () => {
       Object.assign(localStorage, added);
     }, unreadable);
     const changed = await openLab(context);
-    await expect(changed.notice()).toContainText("plays them out differently");
+    await expect(changed.notice()).toContainText("they play out differently");
 
     await changed.useTool("Recent runs");
     await changed.press(versions(changed.page).last());
@@ -510,7 +510,7 @@ test.describe("the course", () => {
     const table = (tab) => tab.getByRole("img").first();
     await button(page, "S3, index 2: add an entry").click();
     await page.keyboard.type("2");
-    await page.getByRole("link", { name: "Practise" }).click();
+    await page.getByRole("link", { name: "Practice" }).click();
     await page.getByRole("link", { name: "Enter a table" }).click();
     await expect(table(page)).toHaveAccessibleName(/S3: 1 2\.$/);
 

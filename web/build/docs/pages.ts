@@ -99,7 +99,7 @@ function renderPath(path: string, wanted: Set<string>): Omit<DocsPage, "url"> {
     return renderMarkdown(readMarkdown(path), resolverIn(posix.dirname(path), wanted));
 
   const isFolder = statSync(root + path).isDirectory();
-  const description = `A ${isFolder ? "folder" : "file"} of Castaway's source code.`;
+  const description = `A ${isFolder ? "folder" : "file"} in Castaway's source code.`;
   const heading = `<h1 class="path">${escapeHtml(path).replaceAll("/", "/<wbr>")}</h1>`;
   const body = isFolder ? folderHtml(path, resolverIn(path, wanted)) : fileHtml(path);
   return { title: path, description, html: `${heading}<p>${description}</p>${body}`, sections: [] };
@@ -107,7 +107,8 @@ function renderPath(path: string, wanted: Set<string>): Omit<DocsPage, "url"> {
 
 function fileHtml(path: string): string {
   const text = read(path).trimEnd();
-  const note = text.length > maxSourceBytes ? "<p>The file is long, so this is only its beginning.</p>" : "";
+  const note =
+    text.length > maxSourceBytes ? "<p>This file is long, so only the beginning is shown.</p>" : "";
   return note + codeBlock(text.slice(0, maxSourceBytes), extension(path));
 }
 
@@ -120,7 +121,7 @@ function folderHtml(path: string, resolver: Resolver): string {
     const file = statSync(`${root}${path}/${name}`);
     const isText = file.isFile() && (isLanguage(extension(name)) || extension(name) === "txt");
     if (!isText || file.size > bytesLeft) {
-      note = "<p>To read the entries without a link, open this folder in your copy of Castaway.</p>";
+      note = "<p>Entries without a link are available in your copy of Castaway.</p>";
       return `<li>${escapeHtml(name)}${file.isDirectory() ? "/" : ""}</li>`;
     }
     bytesLeft -= file.size;

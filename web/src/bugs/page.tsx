@@ -122,7 +122,7 @@ function Fix({ bug, page }: { bug: Narrative; page: Page }) {
       </p>
       {continuesAfterViolation && (
         <p class="bug-note">
-          The lab stops the wrong run at its first violation, so it doesn’t show the last step above.
+          With the wrong rule, the lab stops at the first violation, so it won’t show the last step above.
         </p>
       )}
     </section>

@@ -12,7 +12,7 @@ export function DocsLayout({ page, navigation }: { page: DocsPage; navigation: N
   return (
     <>
       <a class="skip-link" href="#docs-main">
-        Skip to the text
+        Skip to content
       </a>
       <SiteHeader current="Docs" />
       <div class="docs">

@@ -65,11 +65,11 @@ function onKeyDown(event: KeyboardEvent): void {
 
 function status(): string {
   if (search.value === "failed")
-    return "The index could not be loaded. Check your connection, and open the search again.";
-  if (query.value.trim() === "") return "Type a topic, a flag, a function or an error message.";
+    return "The search index couldn’t be loaded. Check your connection and open the search again.";
+  if (query.value.trim() === "") return "Type a topic, a flag, a function, or an error message.";
   if (search.value === "loading") return "Loading the index…";
-  if (results.value.length === 0) return `Nothing was found for “${query.value}”.`;
-  return "Select a result with the arrow keys, and open it with Enter.";
+  if (results.value.length === 0) return `No results for “${query.value}”.`;
+  return "Select a result with the arrow keys and open it with Enter.";
 }
 
 export function SearchDialog() {

@@ -32,8 +32,8 @@ export function FrontPage({ player }: { player?: Player }) {
               A real Raft cluster runs in this tab. <span>Try to break it.</span>
             </h1>
             <p>
-              Castaway is a key-value store with etcd’s API, and a simulator that crashes it on purpose. Learn
-              how it survives, or test whether your own code does.
+              Castaway is a key-value store with etcd’s API, plus a simulator that crashes it on purpose.
+              Learn how it survives, or test whether your own code does.
             </p>
             <Actions player={player} />
           </div>
@@ -101,7 +101,7 @@ function Status({ player }: Props) {
           `${waitingCrash.value} will crash as soon as the simulator has loaded.`,
           "It runs entirely in your browser.",
         ]
-      : ["Five members agree that lunch is pizza.", "S1 leads, and sends heartbeats to the others."];
+      : ["Five members agree that lunch is pizza.", "S1, the leader, sends heartbeats to the others."];
   return (
     <p class="state" role="status" aria-busy={frame?.beat.kind === "move"}>
       <b>{headline}</b> {detail}
@@ -147,7 +147,7 @@ function Actions({ player }: Props) {
       )}
       {frame?.story[2] && (
         <a class="dare" href={pageUrl("lab", "attack=newest-log")}>
-          Raft loses no write. Turn off one rule, and it does →
+          No writes lost. Turn off one rule to change that →
         </a>
       )}
     </div>

@@ -22,9 +22,9 @@ const hazard: History = {
     {
       kind: "write",
       client: "c1",
-      title: "It tries again",
+      title: "The client retries",
       status: "FAILURE",
-      response: "on its own write",
+      response: "due to its own write",
       tone: "stale",
       mismatch: {
         subject: "create(seat)",
@@ -39,13 +39,13 @@ const hazard: History = {
 export function Testing() {
   return (
     <Section id="test" topic="Testing" claim="This test passes until a response is lost.">
-      <p>In a Go test, one line gives you etcd’s own client, with no server to start:</p>
+      <p>In a Go test, one line gives you the official etcd client, with no server to start:</p>
       <div class="proof">
         <Code code={testDouble} />
       </div>
       <p>
-        With <code>etcdtest.Run</code>, Castaway also aims faults at each of your requests, then shows you
-        which ones conflict.
+        With <code>etcdtest.Run</code>, Castaway also injects faults into each of your requests and shows you
+        what went wrong.
       </p>
       <div class="proof">
         <figure>

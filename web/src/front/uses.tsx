@@ -34,8 +34,8 @@ function Lab() {
   return (
     <Section topic="The lab" claim="Split the network. Then rewind." aside={proof}>
       <p>
-        Crash members, type etcdctl commands, or turn off a Raft rule. The lab explains what follows, and a
-        link replays your run exactly.
+        Crash members, type etcdctl commands, or turn off a Raft rule. The lab explains what happens, and you
+        can share a link that replays your run exactly.
       </p>
       <NextSteps
         links={{
@@ -71,7 +71,7 @@ function Store() {
   return (
     <Section topic="The store" claim="etcd’s semantics, without a server.">
       <p>
-        The store that the simulator replicates also runs as WebAssembly in Node and browsers, with revisions,
+        The simulator’s key-value store also runs as WebAssembly in Node and browsers, giving you revisions,
         transactions, leases, and watches.
       </p>
       <div class="proof">

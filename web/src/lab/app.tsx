@@ -176,7 +176,7 @@ function Notices({ player }: { player: Player }) {
         <p class="notice row">
           {isSlow ? "Simulating …" : player.notice.value}{" "}
           <button type="button" class="text" onClick={isSlow ? stop : dismiss}>
-            {isSlow ? (wasCanceled ? "End the engine" : "Stop here") : "OK"}
+            {isSlow ? (wasCanceled ? "Force stop" : "Stop here") : "OK"}
           </button>
         </p>
       )}

@@ -7,8 +7,9 @@ import { parseUrlParams } from "./url-params";
 /** What to know about the properties that need more than a fault. */
 const advice: Partial<Record<string, string>> = {
   Fencing: "To pause a client, add a line such as “at 3s pause client A 10s” in the Scenario view.",
-  Liveness: "Then open the cluster’s menu below the figure, and choose More, “End all faults and settle”.",
-  Stability: "The lab does not check this property, so count the leaders in the story.",
+  Liveness:
+    "Then open the cluster menu below the diagram and choose “End all faults and settle” under “More”.",
+  Stability: "The lab doesn’t check this property, so count the leaders in the Story pane.",
 };
 
 /**
@@ -37,7 +38,7 @@ export function BugGoal({ player }: { player: Player }) {
       </p>
       <details>
         <summary>Hint</summary>
-        {bug.summary} <a href={pageUrl("bugs", name)}>One way, in three steps</a>
+        {bug.summary} <a href={pageUrl("bugs", name)}>See a three-step solution</a>
       </details>
     </section>
   );

@@ -81,7 +81,7 @@ function usualCommands(player: Player, card: Card): MenuItem[] {
     item("Read", "read", "get lunch"),
     item("Watch", "read", "watch lunch"),
     ...(isLive ? [] : [item("Lock", "lock", "lock oven")]),
-    item("Compare-and-swap", "swap", swap, "txn: write if lunch is as last seen"),
+    item("Compare-and-swap", "swap", swap, "txn: write if lunch hasn’t changed"),
   ];
 }
 
@@ -123,13 +123,13 @@ function clientMenu(player: Player, card: Card): MenuPage {
       },
       hasShell && {
         label: "Write with a lease",
-        hint: "the key goes after 10 s",
+        hint: "the key expires after 10 s",
         icon: "write",
         run: commandHandler(player, card, lease),
       },
       hasShell && {
         label: "Write ten times",
-        hint: "a shell loop, enough for a snapshot",
+        hint: "enough to trigger a snapshot",
         icon: "write",
         run: commandHandler(player, card, `for i in {${numbers}}; do etcdctl put n $i; done`),
       },
@@ -142,13 +142,13 @@ function clientMenu(player: Player, card: Card): MenuPage {
       },
       !isPaused && {
         label: `Pause ${name}`,
-        hint: "sends nothing, and renews no lease",
+        hint: "stops requests and lease renewals",
         icon: "pause",
         action: `pause client ${client} 60m`,
       },
       {
         label: "Break the connection",
-        hint: "a watch then resumes",
+        hint: "watches will resume",
         icon: "cut",
         action: `disconnect ${client}`,
       },

@@ -33,11 +33,11 @@ export function ScenarioEditor({ player }: { player: Player }) {
       <Editor area={area} text={text} problem={problem} onText={edit} onApply={run} />
       <div class="pane">
         <p>
-          This text is your whole run. It gives the same result here, in a link, and with{" "}
+          This text describes your whole run. It produces the same result here, from a link, and with{" "}
           <code>castaway run</code>.
         </p>
         <p class="soft">
-          Its hash at {formatTime(useFrame(player, "time"))} is <code>{useFrame(player, "hash")}</code>.
+          The run’s hash at {formatTime(useFrame(player, "time"))} is <code>{useFrame(player, "hash")}</code>.
         </p>
         {problem?.line === 0 && (
           <p class="problem" role="alert">

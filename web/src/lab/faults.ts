@@ -92,7 +92,7 @@ export function memberMenu(player: Player, frame: Frame, member: Member): MenuPa
         !paused &&
         role !== "leader" && {
           label: "Ask for votes",
-          hint: "its election timer runs out now",
+          hint: "fires its election timer now",
           icon: "ask",
           action: `timeout ${name}`,
         },
@@ -136,8 +136,8 @@ function diskItems({ name }: Member): MenuItem[] {
     disk("Fill it up", "full 0B"),
     disk("Make the next fsync fail", "fail-sync", "fsync makes writes durable"),
     disk("Flip a bit in the log", "flip log", "the disk reports no error"),
-    disk("Repair", "repair", "all except flipped bits"),
-    disk("Wipe", "wipe", "it has to be replaced"),
+    disk("Repair", "repair", "fixes everything but flipped bits"),
+    disk("Wipe", "wipe", "the member will need replacing"),
   ];
 }
 
@@ -158,8 +158,8 @@ function membershipItems(frame: Frame, member: Member): MenuItem[] {
         ]
       : []),
     ...addMemberItems(frame),
-    { label: "Save a snapshot of it as a backup", action: `snapshot save backup ${name}`, separator: true },
-    { label: "Restore the backup to it, as a new cluster", action: `snapshot restore backup ${name}` },
+    { label: "Back it up as a snapshot", action: `snapshot save backup ${name}`, separator: true },
+    { label: "Restore the backup here as a new cluster", action: `snapshot restore backup ${name}` },
     {
       label: "Force a new cluster from it",
       hint: "if a majority is permanently lost",
@@ -181,12 +181,12 @@ function addMemberItems(frame: Frame): MenuItem[] {
     },
     {
       label: `Add ${next} as a learner`,
-      hint: "gets the log, but has no vote",
+      hint: "receives the log but can’t vote",
       action: `members add-learner ${next}`,
     },
     {
-      label: `Add ${next}, but don’t start it`,
-      hint: "as in etcd, it counts for the quorum at once",
+      label: `Add ${next} without starting it`,
+      hint: "as in etcd, it counts toward the quorum right away",
       action: `members add-voter ${next} not-started`,
     },
   ];
@@ -207,7 +207,7 @@ export function clusterMenu(player: Player, frame: Frame): MenuPage {
     items: [
       frame.members.length > 1 && {
         label: "Split the network",
-        hint: "choose the members of one side",
+        hint: "choose which members to cut off",
         icon: "cut",
         run: () => openMenu(splitMenu(frame, [])),
         staysOpen: true,
@@ -215,7 +215,7 @@ export function clusterMenu(player: Player, frame: Frame): MenuPage {
       ...addMemberItems(frame).slice(0, 1),
       !frame.setup.isLive && {
         label: "Traffic",
-        hint: "more clients keep sending requests",
+        hint: "extra clients send requests nonstop",
         checked: frame.setup.hasTraffic,
         run: () => player.move({ kind: "traffic", text: "" }),
       },
@@ -288,8 +288,8 @@ export function linkMenu(frame: Frame, a: Member, b: Member): MenuPage {
 
 function qualityItems(link: string): Items {
   return [
-    { label: "Lose half of the messages", action: `${link} drop 50%`, separator: true },
-    { label: "Lose 5% of the packets", hint: "TCP sends them again", action: `${link} packet-loss 5%` },
+    { label: "Lose half the messages", action: `${link} drop 50%`, separator: true },
+    { label: "Lose 5% of the packets", hint: "TCP retransmits them", action: `${link} packet-loss 5%` },
     { label: "Reorder messages", action: `${link} latency 1ms..20ms reorder 100%` },
     { label: "Make it normal again", action: `${link} normal` },
   ];
@@ -306,7 +306,7 @@ export function messageItems({ name, isRaft }: MessageDetails): MenuItem[] {
   });
   const raftItems: MenuItem[] = [
     { label: "Duplicate it", icon: "swap", action: `duplicate ${name} by 5ms` },
-    { label: "Deliver it at once", icon: "skip", action: `deliver ${name}` },
+    { label: "Deliver it now", icon: "skip", action: `deliver ${name}` },
   ];
   return [
     { label: "Drop it", icon: "no", action: `drop ${name}` },

@@ -53,7 +53,7 @@ const viewHints: Record<View, string> = {
   Members: "each member’s variables and disk",
   "Space-time": "every message on a timeline",
   "Many runs": "a plot of runs with different seeds",
-  Scenario: "your run as text that you can edit",
+  Scenario: "your run as editable text",
 };
 
 const viewItem = (name: View): MenuItem => ({ label: name, hint: viewHints[name], run: () => show(name) });
@@ -101,7 +101,7 @@ function labItems(player: Player): Items {
     run: () => chooseTheme(value),
   });
   const themes = [
-    themeItem("auto", "As the system"),
+    themeItem("auto", "Match system"),
     themeItem("light", "Light"),
     themeItem("dark", "Dark"),
     { label: "Projector", checked: presenter.value, run: togglePresenter, separator: true },
@@ -110,7 +110,7 @@ function labItems(player: Player): Items {
     { label: "Questions", run: () => openMenu(questionMenu(player)), staysOpen: true },
     {
       label: "Open a file",
-      hint: "a scenario, a fuzzer’s finding, or a failed test",
+      hint: "a scenario, a fuzzer finding, or a failed test",
       run: () => chooseFile(player),
     },
     { label: "Start over", run: () => openExample(player, 5) },

@@ -77,16 +77,16 @@ export class LiveCluster implements LiveSource {
   async move({ kind, text, client = "" }: Move): Promise<Result> {
     if (kind === "connect") {
       this.#endpoints.set(client, text);
-      this.#player.notice.value = `${client} will send the next requests to ${text}.`;
+      this.#player.notice.value = `${client} will now send requests to ${text}.`;
       return {};
     }
 
     const sender = this.#endpoints.has(client) ? `${client}@${this.#endpoints.get(client)}` : client;
     let refusal =
-      "A live cluster takes only faults and single requests. Open its run as a scenario for more.";
+      "A live cluster accepts only faults and single requests. For anything else, open its run as a scenario.";
     if (!this.#player.isAtPresent.peek()) {
       refusal =
-        "The cluster has moved on. Go to the present to act on it, or open the run as a scenario to change its past.";
+        "You’re viewing the cluster’s past. Go to the present to act on it, or open the run as a scenario to change the past.";
     } else if (kind === "move" || kind === "type") {
       refusal = await this.#postAction(
         kind === "move" ? text : `client ${sender} ${text.replace(/^\s*etcdctl /, "")}`,
@@ -123,6 +123,6 @@ export class LiveCluster implements LiveSource {
   }
 
   #end(reason: string): void {
-    this.#player.notice.value = `The live cluster can’t be followed: ${reason.trim()}. Reload the page to try again.`;
+    this.#player.notice.value = `The lab can’t follow the live cluster: ${reason.trim()}. Reload the page to try again.`;
   }
 }

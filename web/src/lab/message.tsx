@@ -9,7 +9,8 @@ export const nameMessage = ({ from, to, label, details = [] }: Message) =>
 export async function openMessage(player: Player, m: Message, element: Element | null): Promise<void> {
   const page = { title: nameMessage(m), items: [] };
   const { message } = await player.send({ kind: "inspect", id: m.id ?? 0, time: m.sent ?? 0 });
-  if (!message) return openMenu({ ...page, content: m.fate && <p>The network has lost it.</p> }, element);
+  if (!message)
+    return openMenu({ ...page, content: m.fate && <p>The network lost this message.</p> }, element);
 
   const hasArrived = (m.arrives ?? 0) <= (player.frame.value?.time ?? 0);
   const items = messageItems(message);
@@ -19,7 +20,7 @@ export async function openMessage(player: Player, m: Message, element: Element |
         <b>{message.kind}</b>
       </p>
       <Fields fields={message.fields} />
-      {hasArrived && items.length > 0 && <p class="soft">Rewind to when it was sent, and:</p>}
+      {hasArrived && items.length > 0 && <p class="soft">Rewind to when it was sent and:</p>}
     </>
   );
   openMenu({ ...page, content, items, time: hasArrived ? m.sent : undefined }, element);

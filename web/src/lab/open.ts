@@ -79,7 +79,8 @@ export function resume(player: Player, { visit, version }: SavedVisit): Promise<
 
     if (time > Math.max(1, visit.time)) await player.goTo(visit.time);
     if (hasDiverged)
-      player.notice.value = "Your moves are intact, but this version of Castaway plays them out differently.";
+      player.notice.value =
+        "Your saved actions are intact, but they play out differently in this version of Castaway.";
     return true;
   });
 }
@@ -170,7 +171,7 @@ export function chooseFile(player: Player): void {
 export async function openFile(player: Player, file: File): Promise<void> {
   const name = file.name || "The file";
   if (file.size > maxScenarioBytes) {
-    player.notice.value = `${name} has ${(file.size / (1 << 20)).toFixed(1)} MiB, but a scenario can have at most 4 MiB.`;
+    player.notice.value = `${name} is ${(file.size / (1 << 20)).toFixed(1)} MiB, but a scenario can be at most 4 MiB.`;
     return;
   }
 

@@ -66,7 +66,7 @@ const nameProperty = (property: string) => property.replace(/\B[A-Z]/g, " $&");
 const signs = {
   linearizable: ["good", "keep", "holds"],
   violation: ["bad", "no", "is violated"],
-  undecided: ["soft", "more", "is not decided"],
+  undecided: ["soft", "more", "is undecided"],
 } as const;
 
 const countOf = (n: number, noun: string) => `${n.toLocaleString("en")} ${noun}${n === 1 ? "" : "s"}`;
@@ -123,7 +123,7 @@ function verdictMenu(player: Player, verdict: Verdict): MenuPage {
     content: [
       ...(harm?.text ?? []),
       verdict.result === "undecided" && verdict.reason && `There is no verdict: ${verdict.reason}.`,
-      excusedBy && `No cluster survives this: ${excusedBy}.`,
+      excusedBy && `No cluster could survive this fault: ${excusedBy}.`,
       leftOut,
       crossCheck?.text,
     ].map((text) => text && <p key={text}>{text}</p>),
@@ -140,7 +140,11 @@ function verdictMenu(player: Player, verdict: Verdict): MenuPage {
         run: () => player.goTo(cause.time),
       },
       { label: "All properties", separator: true, submenu: checks.map(itemOf) },
-      { label: "What is linearizable?", hint: "a lesson", href: pageUrl("lessons", "cas-9-be-the-checker") },
+      {
+        label: "What is linearizability?",
+        hint: "a lesson",
+        href: pageUrl("lessons", "cas-9-be-the-checker"),
+      },
     ],
   };
 }
@@ -229,7 +233,7 @@ export function StorePane({ player, isLarge = false }: { player: Player; isLarge
   });
   const running = () => player.frame.value?.members.filter((m) => m.role !== "down") ?? [];
   const page = () => ({
-    title: "Show the store of",
+    title: "Show the store on",
     items: [choose("The leader", 0), ...running().map((m) => choose(m.name, m.id))],
   });
   return (
@@ -279,7 +283,7 @@ function LastRequests({
     <>
       {harm && <p class="soft">{harm}</p>}
       {ops.length > 0 && <Requests ops={ops} />}
-      {!harm && <p class="soft">{remark ?? "A bar runs from a request to its response."}</p>}
+      {!harm && <p class="soft">{remark ?? "Each bar runs from a request to its response."}</p>}
     </>
   );
 }
@@ -313,7 +317,7 @@ function Keys({ player, isLarge }: { player: Player; isLarge: boolean }) {
         <p class="empty">
           {member === 0
             ? "All members are down."
-            : "No keys. Revision 1 is empty, and each request that changes a key makes another."}
+            : "No keys yet. Each change to the store creates a new revision."}
         </p>
       )}
       {remarks.map((text) => (

@@ -17,7 +17,7 @@ export function questionItem(player: Player, name: string, icon?: IconName): Men
 
 export function questionMenu(player: Player): MenuPage {
   return {
-    title: "Each plays a few moves, and then it is your turn",
+    title: "Watch the answer play out, then take over",
     groups: topics.map(({ title, icon, names }) => ({
       title,
       icon,
@@ -25,7 +25,7 @@ export function questionMenu(player: Player): MenuPage {
     })),
     items: [
       docsUrl() !== "" && {
-        label: "More examples, in the guides",
+        label: "More examples in the docs",
         href: docsUrl("learn/examples"),
         separator: true,
       },

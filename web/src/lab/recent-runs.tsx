@@ -19,7 +19,7 @@ export function RecentRuns({ player }: { player: Player }) {
     if (visit) void returnToRun(player, { visit, version });
     else player.notice.value = "This run can’t be read, but you can download it from “Recent runs”.";
   };
-  if (versions.length === 0) return <p class="item">Any run that you change will appear here.</p>;
+  if (versions.length === 0) return <p class="item">Any run you change will appear here.</p>;
 
   const titles = titlesOf(versions, outlines);
   return (
@@ -73,7 +73,7 @@ const shorten = (line: string) => (line.length > 50 ? `${line.slice(0, 24)}…${
 
 /** Names a run by its question and its last two actions. */
 function describe({ draft }: Visit, { heading, lastActions }: Outline): string {
-  const parts = draft === "" ? lastActions : [...lastActions, "unrun text"];
+  const parts = draft === "" ? lastActions : [...lastActions, "text not yet run"];
   return [heading, parts.join(", ")].filter(Boolean).join(" · ") || "A cluster with your settings";
 }
 

@@ -32,7 +32,7 @@ export function Requests({ ops }: { ops: readonly Operation[] }) {
                 S{bar.member}
                 {bar.revision > 0 && `: revision ${bar.revision}`}
                 {bar.uncounted && (bar.stale ? ", stale, not counted" : ", not counted")}
-                {bar.blamed && <span class="visually-hidden">, which does not fit</span>}
+                {bar.blamed && <span class="visually-hidden">, which the checker can’t explain</span>}
               </Bar>
             ))}
         </Lane>

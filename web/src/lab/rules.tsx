@@ -67,7 +67,7 @@ export function RulesButton({ player }: { player: Player }) {
 export function Rules({ player }: { player: Player }) {
   const setup = useFrame(player, "setup");
   if (useComputed(() => isSecret(player.frame.value as Frame)).value)
-    return <footer class="rules soft">This task doesn’t show which of Raft’s rules hold.</footer>;
+    return <footer class="rules soft">Raft’s rules are hidden for this task.</footer>;
 
   return (
     <section class="rules" aria-label="Raft’s rules" tabIndex={-1}>
@@ -105,15 +105,15 @@ function rulesMenu(player: Player, { rules, options }: Setup): MenuPage {
     run: () => setRule(player, name, !options.includes(name)),
   });
   return {
-    title: "A change replays your moves",
+    title: "Changing a rule replays your run",
     items: [
       option(
         "pre-vote",
         "Ask first (PreVote)",
         "start a term only if you could win; no votes while a leader is alive",
       ),
-      option("check-quorum", "Step down (CheckQuorum)", "a leader without a quorum gives up"),
-      option("etcd", "Use etcd’s settings", "both, and a member waits while its disk syncs"),
+      option("check-quorum", "Step down (CheckQuorum)", "a leader resigns if it loses its quorum"),
+      option("etcd", "Use etcd’s settings", "both of the above, and members block on fsync"),
       {
         label: "What the rules say",
         hint: "with their names in the paper",
@@ -149,7 +149,7 @@ export function Weakness({ player }: { player: Player }) {
     return (
       hasHelped &&
       isSound &&
-      run === player.saved.value && <p class="weakness good">With {name}, the same moves harm nobody.</p>
+      run === player.saved.value && <p class="weakness good">With {name} on, the same actions do no harm.</p>
     );
 
   const isAttacked = isHarmed || rule.isAttacked;
@@ -158,7 +158,7 @@ export function Weakness({ player }: { player: Player }) {
       {!isAttacked && (
         <p>
           <b class="bad">{rule.name} is off.</b> <span class="desk">{rule.effect}</span> In the paper:{" "}
-          {rule.source}. <a href={pageUrl("lessons", rule.lesson)}>Its lesson</a>
+          {rule.source}. <a href={pageUrl("lessons", rule.lesson)}>See the lesson</a>
         </p>
       )}
       {isAttacked ? (
@@ -191,8 +191,8 @@ function InjectedBug({ player, bug }: { player: Player; bug: string }) {
   };
   const fuzz = async () => {
     const found = await bugSearch.start(bug, newSearchEngine);
-    if (found?.scenario) await show(found.scenario, `The fuzzer has found this in ${found.runs} runs.`);
-    else if (found) player.notice.value = found.problem ?? "The fuzzer has found no attack.";
+    if (found?.scenario) await show(found.scenario, `The fuzzer found this attack in ${found.runs} runs.`);
+    else if (found) player.notice.value = found.problem ?? "The fuzzer didn’t find an attack.";
   };
 
   return (

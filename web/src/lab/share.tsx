@@ -17,7 +17,7 @@ export async function openShareMenu(player: Player, element?: Element): Promise<
   const items: Items = [
     isShown("Scenario") && {
       label: "Save as a scenario",
-      hint: draft.value ? "with the text that you haven’t run yet" : "for castaway run",
+      hint: draft.value ? "includes edits you haven’t run yet" : "for castaway run",
       run: () => saveText(player, "scenario"),
       separator: true,
     },
@@ -49,7 +49,7 @@ export async function saveText(player: Player, kind: "scenario" | "export"): Pro
 
 /** The parts that an embedded lab can have, by their names in its address. */
 const embeddable = {
-  cluster: "figure",
+  cluster: "diagram",
   console: "story",
   timeline: "controls",
   logs: "logs",
@@ -85,7 +85,7 @@ function LinkForm({ link, time, question }: { link: string; time: number; questi
       <CopyField
         text={has("embed") ? code : url}
         label={has("embed") ? "Copy the code" : "Copy the link"}
-        hint="it contains every move"
+        hint="it contains the whole run"
       />
       <p>
         {[

@@ -55,7 +55,7 @@ export function SpaceTime({ player }: { player: Player }) {
   return (
     <section class="pane spacetime figure" aria-label="Space-time" onKeyDown={onKeyDown}>
       <div class="row pane-head">
-        <small>Tap a message for its fields.</small>
+        <small>Tap a message to see its fields.</small>
         <button
           type="button"
           class="text end"
@@ -84,7 +84,7 @@ export function SpaceTime({ player }: { player: Player }) {
             <g key={i} transform={translate({ x: 0, y: rowHeight * (i + 0.5) })}>
               {typeof row === "number" ? (
                 <text class="f-note f-soft" x="50%" y="4">
-                  {formatDuration(row)} pass
+                  {formatDuration(row)} later
                 </text>
               ) : (
                 <Row

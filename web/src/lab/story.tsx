@@ -35,7 +35,9 @@ export function Story({ player }: { player: Player }) {
     <section class="story" aria-label="Story" tabIndex={0} ref={box}>
       {setup.description && <p class="soft">{setup.description}</p>}
       {setup.isLive && (
-        <p class="soft">This is the cluster of castaway cluster. Rewinding does not stop it.</p>
+        <p class="soft">
+          You’re watching a live cluster, started by “castaway cluster”. It keeps running while you rewind.
+        </p>
       )}
       {story.length === 0 && setup.rules.every((rule) => rule.isOn) && !setup.bug && (
         <Welcome player={player} />
@@ -45,17 +47,18 @@ export function Story({ player }: { player: Player }) {
           <StoryStep key={step.number} player={player} step={step} isCurrent={step === current}>
             {step === current && hasHint && (
               <SettingsHint player={player}>
-                Unlike etcd, the lab starts without CheckQuorum, which makes a leader that is cut off step
-                down.
+                Unlike etcd, the lab starts without CheckQuorum, so an isolated leader doesn’t step down.
               </SettingsHint>
             )}
             {step === current && step.duration && lacksBlockingSync && (
               <SettingsHint player={player}>
-                Unlike in etcd, a member here goes on working while its disk syncs.
+                Unlike in etcd, a member here keeps working while its disk syncs.
               </SettingsHint>
             )}
             {step.answer && !setup.options.includes("pre-vote") && (
-              <SettingsHint player={player}>This cluster has no PreVote, as in the Raft paper.</SettingsHint>
+              <SettingsHint player={player}>
+                This cluster runs without PreVote, as in the Raft paper.
+              </SettingsHint>
             )}
           </StoryStep>
         ))}
@@ -89,8 +92,8 @@ function foldOlderSteps(story: HTMLElement): void {
 
 function Welcome({ player }: { player: Player }) {
   const rule: MenuItem = {
-    label: "Turn off a rule of Raft",
-    hint: "See what it was there for.",
+    label: "Turn off a Raft rule",
+    hint: "See why it’s needed.",
     icon: "ask",
     run: () => setRule(player, "Newest log", false),
   };
@@ -104,7 +107,7 @@ function Welcome({ player }: { player: Player }) {
       <p>
         A real Raft cluster runs in this tab.{" "}
         <span class="desk">
-          Ann and Bob keep their lunch plan there. Break whatever you like: you can undo it.
+          Ann and Bob keep their lunch plan in it. Break whatever you like: you can undo it.
         </span>
         <span class="phone">Tap a member to break it, or swipe through the ring to split it.</span>
       </p>
@@ -154,7 +157,7 @@ function StoryStep({ player, step, isCurrent, children }: StepProps) {
       <i>
         {number}
         {!isOpened && (
-          <button type="button" aria-label={`Unfold step ${number}`} onClick={() => setOpened(true)} />
+          <button type="button" aria-label={`Expand step ${number}`} onClick={() => setOpened(true)} />
         )}
       </i>
       <button type="button" title={`Go to ${formatTime(time)}`} onClick={() => player.goTo(time, "finish")}>
@@ -207,7 +210,7 @@ function Output({ lines }: { lines: Line[] }) {
       <pre class={isShort ? "one-line" : undefined}>{text}</pre>
       {lines.some((l) => l.kind === "stdout" && l.text.length > maxLineLength) && (
         <p>
-          <MenuButton page={whole}>Show the whole width</MenuButton>
+          <MenuButton page={whole}>Show full width</MenuButton>
         </p>
       )}
     </>

@@ -58,11 +58,11 @@ function Outcome({ submission }: { submission: Submission | null }) {
   if (submission.reason !== "") {
     return (
       <p>
-        <b class="problem">This run does not count:</b> {submission.reason}. Undo your changes, or edit them
-        in the Scenario view.
+        <b class="problem">This run doesn’t count:</b> {submission.reason}. Undo your changes or edit them in
+        the Scenario view.
       </p>
     );
   }
-  if (!openedVisit.value?.origin) return <b class="done">All goals are reached.</b>;
+  if (!openedVisit.value?.origin) return <b class="done">You’ve reached every goal.</b>;
   return <HandInLink url={shareUrl(submission.link, null, false)} />;
 }

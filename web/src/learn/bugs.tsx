@@ -37,7 +37,7 @@ function Symptom({ title, bugs }: { title: string; bugs: Narrative[] }) {
       <summary>
         {cover && <BugPicture page={cover} />}
         <span>
-          <b>{title}</b> {cover?.title}, and {bugs.length - 1} more
+          <b>{title}</b> {cover?.title} and {bugs.length - 1} more
         </span>
       </summary>
       <ul class="links columns">

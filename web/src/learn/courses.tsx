@@ -23,7 +23,7 @@ export function Courses() {
         color={1}
         completed={completed}
       >
-        <summary>{furtherLessons.length} more lessons, and Figure 2</summary>
+        <summary>{furtherLessons.length} more lessons and Figure 2</summary>
         <LessonList entries={furtherLessons} color={2} completed={completed} />
         <ul class="links columns">
           <li>
@@ -99,7 +99,7 @@ function Course({ track, sequel = [], about, picture, color, completed, children
         <div>
           <h2>{track.title}</h2>
           <p>
-            {about} {minutes}&nbsp;minutes.
+            {about} About {minutes}&nbsp;minutes.
           </p>
         </div>
         {next && (
@@ -125,7 +125,7 @@ function LessonList({ entries, color, completed }: LessonListProps) {
         const isDone = completed.includes(name);
         return (
           <li key={name} class={isDone ? "done" : undefined}>
-            <a href={pageUrl("lessons", name)} title={`${objective} ${minutes} minutes.`}>
+            <a href={pageUrl("lessons", name)} title={`${objective} About ${minutes} minutes.`}>
               <i>{number}</i> {title}
               {isDone && <Icon name="keep" />}
               {isDone && <span class="visually-hidden">(completed)</span>}

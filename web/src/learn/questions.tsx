@@ -18,7 +18,7 @@ export function Questions() {
   return (
     <section id="questions">
       <h2>Questions</h2>
-      <p class="lede">Each has a short answer and a run that demonstrates it.</p>
+      <p class="lede">Each question comes with a short answer and a run that demonstrates it.</p>
       <div class="tiles topics">
         {topics.map((topic) => {
           const own = questions.filter((question) => question.topic === topic);

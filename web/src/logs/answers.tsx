@@ -61,7 +61,7 @@ function Answer(props: { question: string; statement: Statement; remark?: string
   );
 }
 
-const typingHint = "You can also type: a term, Space for the next entry, and Enter for the next log.";
+const typingHint = "You can also type terms. Press Space for the next entry or Enter for the next log.";
 
 /** Explains the selected member or entry, and offers its runs. */
 export function AboutSelection(props: {
@@ -99,6 +99,6 @@ export function AboutSelection(props: {
 
   const invitation = future
     ? "Click an entry or a row of votes to see why."
-    : "The answers follow each change.";
+    : "The answers update as you edit.";
   return <Explanation statement={{ claim: "", why: selection ? typingHint : invitation }} />;
 }

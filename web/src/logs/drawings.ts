@@ -71,7 +71,7 @@ export function withRings(drawing: TableDrawing, cells: Cell[], ring: CellDrawin
 
 /** Adds who can vote for each member, or `only` for one. */
 export function withVotes(drawing: TableDrawing, future: Future, only?: number): TableDrawing {
-  return withNotes(drawing, { text: "can get the votes of", short: "votes" }, (member) => {
+  return withNotes(drawing, { text: "can get votes from", short: "votes" }, (member) => {
     const prospects = future.members[member];
     const isShown = prospects && (only === undefined || member === only);
     return isShown ? { kind: "votes", voters: prospects.voters, isWinner: prospects.isWinner } : undefined;

@@ -118,7 +118,7 @@ function Editor({ link, editing, changeTo, undo }: EditorProps) {
     setLabProblem(problem);
     if (run) openInLab(run);
   };
-  const actions = answers && !answers.reason ? [primaryAction("Play on in the lab", playOn)] : [];
+  const actions = answers && !answers.reason ? [primaryAction("Continue in the lab", playOn)] : [];
 
   const drawing = editing && drawAnswers(editing.table, answers);
   const isText = draft !== undefined || !editing;
@@ -128,7 +128,7 @@ function Editor({ link, editing, changeTo, undo }: EditorProps) {
       <MemberMenu editing={editing} />
       <UndoButton undo={undo} />
       <button type="button" class="link" onClick={() => setDraft(isText ? undefined : text)}>
-        {isText ? "Close the text" : "Edit as text"}
+        {isText ? "Close editor" : "Edit as text"}
       </button>
       <SaveLogTable
         drawing={{ ...drawing, caption: answers && captionOf(answers) }}
@@ -153,9 +153,9 @@ function Editor({ link, editing, changeTo, undo }: EditorProps) {
       tools={!isText && <Tools editing={editing} />}
       isBusy={isPending}
     >
-      <h1 class="visually-hidden">Start from a table of logs</h1>
+      <h1 class="visually-hidden">Analyze Raft logs</h1>
       {answers && <AnswerList answers={answers} watch={watch} />}
-      {!answers && !problem && <p class="soft">The answers appear when the engine has arrived.</p>}
+      {!answers && !problem && <p class="soft">The answers will appear once the engine has loaded.</p>}
       {(problem ?? labProblem) && (
         <p class="bad" role="alert">
           {problem ?? labProblem}

@@ -123,7 +123,11 @@ export function Grid(props: { editing: Editing; layout: TableLayout; future: Fut
   };
 
   return (
-    <fieldset class="grid" ref={grid} aria-label="Edit the logs. The arrow keys move, and digits set a term.">
+    <fieldset
+      class="grid"
+      ref={grid}
+      aria-label="Edit the logs. Use the arrow keys to move, and type a number to set a term."
+    >
       {table.rows.map(({ terms }, member) => (
         <div key={nameOf(member)}>
           {button({ member, column: nameColumn }, layout.nameBox(member), nameOf(member))}

@@ -82,7 +82,7 @@ function Header() {
         {homework === undefined && (
           <>
             <a class="link-button" href={urlOf(isAsking ? { t: "" } : { practice: "1" })}>
-              {isAsking ? "Enter a table" : "Practise"}
+              {isAsking ? "Enter a table" : "Practice"}
             </a>
             <button type="button" class="link-button" onClick={() => setSharing(true)}>
               Share

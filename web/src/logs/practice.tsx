@@ -135,13 +135,15 @@ function Position({ level, lastLevel, seed, onLevel, onNext }: PositionProps) {
   };
   const skip = { label: "Skip", press: () => onNext(false) };
   let actions = [primaryAction("Check", complete && check), skip];
-  if (feedback && isRight(feedback)) actions = [primaryAction("Next position", () => onNext(checks === 1))];
+  if (feedback && isRight(feedback)) actions = [primaryAction("Next table", () => onNext(checks === 1))];
   else if (feedback) actions = [primaryAction("Try again", () => setWork({ attempt: undefined })), skip];
 
   const choice = feedback && answers && counterexampleOf(feedback, answers);
   const below = (
     <Explanation
-      statement={feedback?.statement ?? { claim: "", why: problem ?? "Each cell has the term of an entry." }}
+      statement={
+        feedback?.statement ?? { claim: "", why: problem ?? "Each cell shows the term of an entry." }
+      }
       tone={feedback && (isRight(feedback) ? "good" : "bad")}
     >
       {choice && (
@@ -241,7 +243,7 @@ export function Homework({ seed }: { seed: string }) {
     if (saved) show(formatChoices(parseChoices(new URLSearchParams(saved))));
   }, [shelf, text]);
 
-  const why = problem ?? "These logs can occur. Each cell has the term of an entry.";
+  const why = problem ?? "These logs can occur. Each cell shows the term of an entry.";
   return (
     <Layout
       actions={[]}

@@ -83,7 +83,7 @@ export function QuestionForm({ table, asks, choices, onChange, feedback }: Props
         </Question>
       )}
       {open.winners && (
-        <Question text={winnersQuestion} hint="Choose all that can." isWrong={wrongLater?.winners}>
+        <Question text={winnersQuestion} hint="Select all that apply." isWrong={wrongLater?.winners}>
           {members.map((m) =>
             choice(
               nameOf(m),

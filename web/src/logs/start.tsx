@@ -15,7 +15,7 @@ export function startLogs(root: HTMLElement): void {
   showDownloads();
   keepWork();
   followAddress();
-  document.title = "Start from a table of logs · Castaway";
+  document.title = "Analyze Raft logs · Castaway";
   render(<Page />, root);
   registerServiceWorker();
 }

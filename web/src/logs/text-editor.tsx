@@ -32,8 +32,8 @@ export function TextEditor({ text, onInput, onTable }: Props) {
           {problem}
         </p>
         <p class="soft">
-          Write a line for each member, with the term of each entry. <code>@8</code> marks the leader of the
-          latest term, <code>-</code> an empty log, and <code>*</code> one that is not shown.
+          Write one line per member, listing the term of each entry. Use <code>@8</code> to mark the leader of
+          the latest term, <code>-</code> for an empty log, and <code>*</code> for a log that isn’t shown.
         </p>
       </div>
     </div>

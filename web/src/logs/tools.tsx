@@ -84,7 +84,7 @@ function MemberTools({
         type="button"
         aria-pressed={leadsTerm > 0}
         disabled={isHidden}
-        title="The latest leader: no later term has had one"
+        title="Mark this member as the most recent leader"
         onClick={() => change({ leadsTerm: leadsTerm ? 0 : Math.min(likelyTerm, maxTerm) })}
       >
         <Icon name="ask" /> {leadsTerm ? `Term ${leadsTerm}` : "Leader"}
@@ -105,7 +105,7 @@ function MemberTools({
       <button
         type="button"
         aria-pressed={isHidden}
-        title="The log may be anything"
+        title="This log could contain anything"
         onClick={() => change({ terms: [], isHidden: !isHidden })}
       >
         Not shown

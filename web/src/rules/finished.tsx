@@ -5,15 +5,15 @@ import { sheet } from "./sheet";
 /** The parts of Figure 2 that the sheet has no blank for. */
 const given = {
   State: [
-    "On disk before any reply: `currentTerm`, `votedFor` and the log.",
+    "On disk before any reply: `currentTerm`, `votedFor`, and the log.",
     "In memory: `commitIndex` and `lastApplied`.",
-    "A leader also has each follower’s `nextIndex` and `matchIndex`.",
+    "A leader also tracks each follower’s `nextIndex` and `matchIndex`.",
   ],
   "All members": [
     "Apply committed entries in order.",
-    "Follow as soon as I see a higher term.",
-    "After a random time without a leader, begin a term and ask for votes.",
-    "While I lead, send heartbeats, and earlier entries after a no.",
+    "Become a follower as soon as I see a higher term.",
+    "After a random time without a leader, start a new term and ask for votes.",
+    "As leader, send heartbeats. If a follower says no, send earlier entries.",
   ],
 };
 
@@ -22,7 +22,7 @@ export function FinishedFigure({ answers }: { answers: Answers }) {
   const answerTo = (name?: string) => answers.list.find((a) => a.blank.name === name)?.text.value;
   return (
     <>
-      <h2 class="same">That is Raft: your Figure 2</h2>
+      <h2 class="same">That’s Raft: your Figure 2</h2>
       <div class="w-finished">
         {Object.entries(given).map(([title, lines]) => (
           <section key={title}>
@@ -46,11 +46,11 @@ export function FinishedFigure({ answers }: { answers: Answers }) {
         ))}
       </div>
       <p>
-        Together, these rules guarantee Election Safety, Leader Append-Only, Log Matching, Leader Completeness
-        and State Machine Safety.
+        Together, these rules guarantee Election Safety, Leader Append-Only, Log Matching, Leader
+        Completeness, and State Machine Safety.
       </p>
       <small>
-        Each answer agrees with the paper’s for all possible values up to 12, and for some large ones.
+        Each answer matches the paper’s rule for all possible values up to 12, as well as some larger ones.
       </small>
     </>
   );

@@ -71,12 +71,12 @@ function RulesPage({ link }: { link: URLSearchParams }) {
         <form onSubmit={submit}>
           <h1>Write Figure 2</h1>
           <p class="w-about">
-            Fill in Raft’s rules. A cluster will do exactly what you write.{" "}
+            Fill in Raft’s rules, and a cluster will do exactly what you write.{" "}
             {answers.list.length < blanks.length && <a href={rulesUrl()}>All blanks</a>}
           </p>
           <Sheet answers={answers} open={open} onOpen={setOpen} />
           <p class="w-score">
-            {matches} of {answers.list.length} match the paper. Empty blanks use its rule.
+            {matches} of {answers.list.length} match the paper. Empty blanks use the paper’s rule.
           </p>
           <div class="w-bar">
             <div class="w-buttons">
@@ -95,7 +95,7 @@ function RulesPage({ link }: { link: URLSearchParams }) {
             {help === "Hint" && open && <Hint answer={open} />}
             {help === "Share" && (
               <label class="hand-in">
-                This link has your answers. For homework, hand it in:
+                This link contains your answers. You can hand it in as homework:
                 <input
                   readOnly
                   value={new URL(rulesUrl(answers.params), location.href).href}
@@ -204,12 +204,12 @@ function Syntax() {
     <p class="w-help">
       <Marked
         text={[
-          "Compare with `==`, `!=`, `<`, `<=`, `>` and `>=`.",
-          "Combine with `and`, `or` and `not`, or with `&&`, `||` and `!`, and choose with `a ? b : c`.",
-          "Numbers have `+`, `-`, `*`, `/`, `%`, `min(a, b)`, `max(a, b)`, `floor(a)` and `ceil(a)`.",
-          "As in Go, `5 / 2` is 2, but it is 2.5 in an answer that has `floor`, `ceil`, `int`, `//` or a decimal point.",
-          "The constants are `true`, `false` and, for a member, `none` or `null`.",
-          "Names from the paper and from code work too, such as `votedFor`, `args.Term` and `self.current_term`.",
+          "Compare with `==`, `!=`, `<`, `<=`, `>`, and `>=`.",
+          "Combine conditions with `and`, `or`, and `not` (or `&&`, `||`, and `!`), and choose with `a ? b : c`.",
+          "For arithmetic, use `+`, `-`, `*`, `/`, `%`, `min(a, b)`, `max(a, b)`, `floor(a)`, and `ceil(a)`.",
+          "As in Go, `5 / 2` is 2, but it’s 2.5 if your answer contains `floor`, `ceil`, `int`, `//`, or a decimal point.",
+          "The constants are `true`, `false`, and `none` or `null` for no member.",
+          "Names from the paper and from code work too, such as `votedFor`, `args.Term`, and `self.current_term`.",
         ].join(" ")}
       />
     </p>

@@ -31,9 +31,7 @@ export function Refutation({ answer, run }: RunProps) {
     <>
       <div class="w-screen">
         <p class={`story-key ${isPaper ? "good" : "bad"}`}>
-          {isPaper
-            ? "The same moves under the paper’s rule violate nothing."
-            : run.harm || `Here, ${run.detail}.`}
+          {isPaper ? "With the paper’s rule, the same moves do no harm." : run.harm || `Here, ${run.detail}.`}
         </p>
         {beat && <Scene {...(isPhone ? withTwoClients(beat) : beat)} />}
         <div class="w-story">
@@ -92,7 +90,7 @@ export function Refutation({ answer, run }: RunProps) {
           <b>
             <TermLink term={property.replace(/(?<=.)[A-Z]/g, " $&")} />
           </b>
-          : {run.detail}.{meanings[property] && ` The property: ${meanings[property]}`}
+          : {run.detail}.{meanings[property] && ` Definition: ${meanings[property]}`}
         </p>
       )}
     </>
@@ -143,7 +141,7 @@ function Evaluated({ answer, run }: RunProps) {
         The paper’s rule gives {evaluation.expected}.{" "}
         {evaluation.values.some((_, i) => isUnused(i)) && (
           <>
-            You did not use <Values answer={answer} evaluation={evaluation} keep={isUnused} />.
+            You didn’t use <Values answer={answer} evaluation={evaluation} keep={isUnused} />.
           </>
         )}
       </small>

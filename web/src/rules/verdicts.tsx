@@ -32,7 +32,7 @@ export function Verdicts({ answers }: { answers: Answers }) {
   return (
     <section class="w-verdicts" aria-label="Verdicts" ref={box}>
       <div role="status">
-        {answers.failure.value && <p class="w-problem">The search has failed: {answers.failure.value}</p>}
+        {answers.failure.value && <p class="w-problem">The search failed: {answers.failure.value}</p>}
         {shown && <h2>{headline(shown)}</h2>}
         {running && !shown && <p class="w-about">Trying to break rule {running.blank.number} …</p>}
         {!running && !shown && withMark("unrefuted").length === 0 && (
@@ -71,18 +71,18 @@ function Summary({ answers, same }: { answers: Answers; same: number }) {
   if (same === 0) {
     return (
       <p class="w-about">
-        Fill in a blank, and try to break it. Each answer runs in thousands of clusters with partitions and
-        late messages, with the paper’s rules everywhere else.
+        Fill in a blank and try to break it. Each answer is tested in thousands of runs with partitions and
+        late messages, using the paper’s rules for everything else.
       </p>
     );
   }
   if (same === blanks.length) return <FinishedFigure answers={answers} />;
   return (
     <>
-      <h2 class="same">{same === answers.list.length ? "That is Raft" : "So far, that is Raft"}</h2>
+      <h2 class="same">{same === answers.list.length ? "That’s Raft" : "So far, that’s Raft"}</h2>
       <p class="w-about">
-        {same === 1 ? "One answer gives" : `${same} answers give`} the same result as the paper’s rule, for
-        all values up to 12 that can occur at that point, and for some large ones.
+        {same === 1 ? "One answer gives" : `${same} answers give`} the same result as the paper’s rule for all
+        possible values up to 12, as well as some larger ones.
       </p>
     </>
   );
@@ -92,7 +92,9 @@ function Progress({ answer }: { answer: Answer }) {
   const state = answer.state.value;
   const runs = `${state?.runs.toLocaleString("en")} runs`;
   if (!state) return <p class="w-progress">Loading the fuzzer</p>;
-  return <p class="w-progress">{state.property ? `Broken after ${runs}. Looking for the harm` : runs}</p>;
+  return (
+    <p class="w-progress">{state.property ? `Broken after ${runs}. Looking for harm to a client` : runs}</p>
+  );
 }
 
 function Unrefuted({ answer }: { answer: Answer }) {
@@ -104,12 +106,12 @@ function Unrefuted({ answer }: { answer: Answer }) {
       <span>
         <b>Rule {answer.blank.number} is different, but not refuted.</b>{" "}
         {runs
-          ? `It has survived ${runs.toLocaleString("en")} runs.`
-          : "It differs only where no run can reach."}{" "}
-        It counts only if you can argue why it is safe.
+          ? `It survived ${runs.toLocaleString("en")} runs.`
+          : "It differs only in cases that no run can reach."}{" "}
+        It only counts if you can explain why it’s safe.
         <small>
-          With <Values answer={answer} evaluation={evaluation} />, it gives {evaluation.result}, and the
-          paper’s rule {evaluation.expected}.
+          With <Values answer={answer} evaluation={evaluation} />, it gives {evaluation.result}, but the
+          paper’s rule gives {evaluation.expected}.
         </small>
       </span>
     </p>

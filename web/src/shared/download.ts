@@ -25,6 +25,6 @@ export async function copyToClipboard(text: string, field: HTMLTextAreaElement |
   } catch {
     field?.focus();
     field?.select();
-    return "The browser denied access to the clipboard. Press Ctrl C.";
+    return "The browser blocked access to the clipboard. Press Ctrl+C to copy.";
   }
 }

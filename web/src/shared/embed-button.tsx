@@ -6,7 +6,7 @@ import { embedSnippet } from "./site";
  * unavailable.
  */
 export function EmbedButton(props: { title: string; label?: string; state?: string }) {
-  const { title, label = "Copy the figure for a slide", state } = props;
+  const { title, label = "Embed this diagram", state } = props;
   const [snippet, setSnippet] = useState("");
   const copy = async () => {
     const html = embedSnippet(title, state);

@@ -21,8 +21,8 @@ export function DamagedLink() {
       <div role="alert">
         <h1>This link is damaged or outdated</h1>
         <p>
-          We can’t tell which task it should open. Check that you copied all of it, without any punctuation
-          that follows it, or ask your instructor for a new link.
+          We can’t tell which task it should open. Check that you copied the whole link and no punctuation
+          after it, or ask your instructor for a new link.
         </p>
       </div>
     </MessagePage>

@@ -20,7 +20,7 @@ export function Downloads() {
     const retry = () => {
       for (const failure of failures) failure.retry();
     };
-    return <LoadFailure what={`The engine could not be loaded (${failures[0].reason}).`} onRetry={retry} />;
+    return <LoadFailure what={`The engine couldn’t be loaded (${failures[0].reason}).`} onRetry={retry} />;
   }
 
   return (
@@ -34,7 +34,7 @@ export function Downloads() {
   );
 }
 
-export function LoadFailure({ what = "This page could not be loaded.", onRetry = () => location.reload() }) {
+export function LoadFailure({ what = "This page couldn’t be loaded.", onRetry = () => location.reload() }) {
   return (
     <div class="engine-alert" role="alert">
       <p>{what} Check your connection.</p>

@@ -232,7 +232,11 @@ export class Player {
       }
       // These commands first simulate, and only then do what they were asked to.
       if (wasCanceled && ["move", "share", "scenario", "experiment", "grade"].includes(command.kind)) {
-        update.result.problem = { line: 0, column: 0, text: "That was stopped before it was done." };
+        update.result.problem = {
+          line: 0,
+          column: 0,
+          text: "You stopped the simulation before it finished.",
+        };
       }
       batch(() => this.#show(update, command));
       return update.result;

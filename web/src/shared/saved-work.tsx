@@ -19,7 +19,7 @@ function UnsavedWarning() {
   return (
     <div class="engine-alert" role="alert">
       <p>
-        Your latest work isn’t saved, because this browser’s storage is full or blocked. Share or download it
+        Your latest work isn’t saved because this browser’s storage is full or blocked. Share or download it
         before you close the tab.
       </p>
       <button type="button" onClick={() => setDismissed(true)}>

@@ -22,8 +22,8 @@ export function StoreState({ figures, onPick }: Props) {
         {revisions?.keys && <RevisionsFigure revisions={revisions} onPick={onPick} detailed />}
         {revisions && !revisions.keys && (
           <p class="empty">
-            The store has no keys, and is at revision {revisions.current}. Each change creates a new revision,
-            and appears here.
+            The store is empty at revision {revisions.current}. Each change creates a new revision, which will
+            appear here.
           </p>
         )}
         {moreKeys && <p class="aside">{count(moreKeys, "more key")} not shown</p>}

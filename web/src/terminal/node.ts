@@ -75,8 +75,8 @@ async function connect(inMemory: boolean, listener: Listener): Promise<Omit<Node
   } catch (error) {
     if (!(error instanceof NoStorageError)) throw error;
     const reason = isSecureContext
-      ? "the browser gives this page no storage, as some do in a private window"
-      : "browsers give storage only to pages on https or localhost";
+      ? "the browser won’t let this page store data, which can happen in a private window"
+      : "browsers provide this storage only over https or on localhost";
     return memory({ saved: false, reason });
   }
 }

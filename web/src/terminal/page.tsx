@@ -99,7 +99,7 @@ function NodeStatus({ session }: { session: Session }) {
       </p>
       <div role="alert">
         {storage?.reason && (
-          <p class="warning">Nothing is saved, so a reload erases your keys: {storage.reason}.</p>
+          <p class="warning">Nothing is saved because {storage.reason}. Reloading will erase your keys.</p>
         )}
         {problem && <p class="warning">{problem}</p>}
       </div>
@@ -107,7 +107,7 @@ function NodeStatus({ session }: { session: Session }) {
       <dialog ref={dialog} aria-labelledby="erase">
         <form method="dialog">
           <h2 id="erase">Erase the store?</h2>
-          <p>This deletes all keys, their history and all leases, and can’t be undone.</p>
+          <p>This permanently deletes all keys, their history, and all leases.</p>
           <div>
             <button type="submit">Keep it</button>
             <button type="submit" class="danger" onClick={() => void session.erase()}>
@@ -133,7 +133,7 @@ function Output({ session, onSuggestion, onClick }: TerminalProps & { onClick: (
     <div class="output" onClick={() => getSelection()?.isCollapsed !== false && onClick()}>
       {screen.lines.length === 0 && !session.guide.view.value && (
         <div class="welcome">
-          <p>Paste commands from an etcd tutorial, pick a recipe, or begin with one of these:</p>
+          <p>Paste commands from an etcd tutorial, pick a recipe, or start with one of these:</p>
           {["etcdctl put greeting hello", "etcdctl get greeting", "help"].map((command) => (
             <button key={command} type="button" onClick={() => onSuggestion(command)}>
               {command}
@@ -147,9 +147,9 @@ function Output({ session, onSuggestion, onClick }: TerminalProps & { onClick: (
 }
 
 const unexpectedOutcomes: Record<Outcome, string> = {
-  success: "The command was meant to fail, but has succeeded.",
-  failure: "The compare was false, because another command has changed the key.",
-  error: "The command has reported an error.",
+  success: "The command was supposed to fail, but it succeeded.",
+  failure: "The comparison failed because another command changed the key.",
+  error: "The command reported an error.",
 };
 
 function RecipeHint({ guide, onQuit }: { guide: Guide; onQuit: () => void }) {

@@ -38,7 +38,7 @@ export const recipes: readonly Recipe[] = [
     steps: ([first = 0, second = 0], prefix) => [
       {
         command: `etcdctl put ${prefix}stock 20`,
-        hint: "Write a key. The write’s revision is the key’s mod revision.",
+        hint: "Write a key. The revision of this write becomes its mod revision.",
       },
       {
         command: swap(`${prefix}stock`, first, 19),
@@ -46,23 +46,23 @@ export const recipes: readonly Recipe[] = [
       },
       {
         command: swap(`${prefix}stock`, first, 19),
-        hint: `A second client also read 20 at revision ${first}, and sells one.`,
+        hint: `A second client, which also read 20 at revision ${first}, tries to sell one.`,
         expected: "failure",
       },
       {
         command: swap(`${prefix}stock`, second, 18),
-        hint: `It retries with what it knows now: 19, at revision ${second}.`,
+        hint: `It retries with what it just read: 19, at revision ${second}.`,
       },
     ],
-    ending: "Without the compare, both clients would have written 19, and one sale would be lost.",
+    ending: "Without the compare, both clients would have written 19, losing one sale.",
   },
   {
     title: "Expiring key",
     steps: (_, prefix) => [
-      { command: `etcdctl watch ${prefix}leader`, hint: "Watch the key, to see it come and go." },
+      { command: `etcdctl watch ${prefix}leader`, hint: "Watch the key to see it come and go." },
       {
         command: "id=$(etcdctl lease grant 30 | cut -d' ' -f2)",
-        hint: "Get a lease for 30 seconds, and keep its ID in a variable.",
+        hint: "Create a 30-second lease and save its ID in a variable.",
       },
       {
         command: `etcdctl put ${prefix}leader A --lease=$id`,
@@ -70,7 +70,7 @@ export const recipes: readonly Recipe[] = [
       },
       { command: "etcdctl lease timetolive $id --keys", hint: "Ask how much time is left." },
     ],
-    ending: "When the lease expires, the node deletes its key, and the watch reports DELETE.",
+    ending: "When the lease expires, the node deletes the key and the watch reports DELETE.",
   },
   {
     title: "Lock",
@@ -81,11 +81,11 @@ export const recipes: readonly Recipe[] = [
       },
       {
         command: `etcdctl lock ${prefix}printer`,
-        hint: "A second client asks for the same lock, and has to wait.",
+        hint: "A second client asks for the same lock and has to wait.",
       },
       {
         command: `etcdctl get ${prefix}printer/ --prefix --keys-only --sort-by=CREATE`,
-        hint: "Each client has a key on a lease of its own. The oldest key holds the lock.",
+        hint: "Each client creates a key with its own lease. The oldest key holds the lock.",
       },
     ],
     ending: "Stop the holder in the second terminal, and the next client gets the lock.",
@@ -105,7 +105,7 @@ export const recipes: readonly Recipe[] = [
       { command: `etcdctl del ${prefix}color`, hint: "Delete the key." },
       {
         command: `etcdctl get ${prefix}color --rev=${blue}`,
-        hint: "Even a deleted key can be read in the past.",
+        hint: "You can still read a deleted key at an older revision.",
       },
     ],
     ending: "Old values stay until you run etcdctl compaction, which discards the history of every key.",

@@ -19,7 +19,7 @@ export function ScreenView({ screen: { lines, dropped }, label, onSuggestion }: 
     // biome-ignore lint/a11y/noNoninteractiveTabindex: a keyboard must be able to scroll it
     <div class="screen" ref={box} role="log" aria-label={label} tabIndex={0}>
       <div>
-        {dropped > 0 && <p class="dropped">Earlier lines are not shown: {dropped}</p>}
+        {dropped > 0 && <p class="dropped">Earlier lines not shown: {dropped}</p>}
         {groupTables(lines).map((block) =>
           Array.isArray(block) ? (
             // biome-ignore lint/a11y/noNoninteractiveTabindex: a keyboard must be able to scroll it

@@ -146,10 +146,10 @@ export class Session {
     try {
       await this.#running.node.connection.restart?.();
       this.#notice(
-        "The node has restarted, and recovered its data from the log. Leases keep their deadlines; etcd would renew them.",
+        "The node has restarted and recovered its data from the log. Leases keep their deadlines, whereas etcd would renew them.",
       );
     } catch (error) {
-      this.#notice(`The node has not restarted: ${reasonOf(error)}.`);
+      this.#notice(`The node couldn’t restart: ${reasonOf(error)}.`);
     }
   }
 
@@ -158,12 +158,12 @@ export class Session {
     try {
       await this.#deleteStore();
     } catch (error) {
-      this.problem.value = `The store is not erased: ${reasonOf(error)}.`;
+      this.problem.value = `The store couldn’t be erased: ${reasonOf(error)}.`;
       return;
     }
     this.#output.clear();
     this.history.length = 0;
-    this.#notice("The store is erased.");
+    this.#notice("The store has been erased.");
     await this.#open();
   }
 
@@ -242,7 +242,7 @@ export class Session {
     this.#close();
     this.#queued.length = 0;
     this.prompt.value = "$ ";
-    this.problem.value = `The node is not running: ${reasonOf(error)}.`;
+    this.problem.value = `The node isn’t running: ${reasonOf(error)}.`;
   }
 
   #send(command: Command): void {
@@ -262,7 +262,7 @@ export class Session {
     // A new store is at revision 1, so a later one means that the visitor has written something.
     if (figures && figures.revisions.current > 1 && this.storage.value?.saved) requestPersistence();
     if (figures) this.problem.value = "";
-    if (problem) this.problem.value ||= `The figures are out of date: ${problem}.`;
+    if (problem) this.problem.value ||= `The keys and leases shown are out of date: ${problem}.`;
   }
 
   #show(event: Event): void {

@@ -27,7 +27,7 @@ const isFromDownload = (bytes: Uint8Array) =>
   new TextDecoder().decode(bytes.subarray(0, signature.length)) === signature;
 
 const otherFileReason =
-  "it isn’t a file from this page’s Download button. Choose one of those, or if it’s from " +
+  "it didn’t come from this page’s Download button. If it’s from " +
   "“etcdctl snapshot save”, open it on your computer with “castaway restore”";
 
 const saveFile = (bytes: Uint8Array<ArrayBuffer>) => downloadBlob(fileName, new Blob([bytes]));

@@ -98,7 +98,7 @@ function Warnings({ experiment, data }: { experiment: Experiment; data: PlotData
   if (problem)
     return (
       <p class="problem" role="alert">
-        The experiment can't run: {formatProblem(problem)}
+        The experiment can’t run: {formatProblem(problem)}
       </p>
     );
 
@@ -117,9 +117,7 @@ function Warnings({ experiment, data }: { experiment: Experiment; data: PlotData
           </ul>
         </details>
       )}
-      <p class="soft">
-        {empty > 0 && `In ${formatCount(empty)} of the runs, this measurement has no value.`}
-      </p>
+      <p class="soft">{empty > 0 && `This metric has no value in ${formatCount(empty)} of the runs.`}</p>
     </>
   );
 }
@@ -142,7 +140,7 @@ function Choices({ experiment }: { experiment: Experiment }) {
         {index < 0 && <option value={index}>Your variants</option>}
       </select>
       <select
-        aria-label="Measurement"
+        aria-label="Metric"
         value={measure.value.name}
         onChange={(event) => selectMeasure(event.currentTarget.value)}
       >

@@ -40,7 +40,7 @@ function Verdict({ experiment }: { experiment: Experiment }) {
 
   let result = "linearizable";
   if (experiment.outline.value?.expectsOtherVerdict) result = "ended as expected";
-  else if (runs.every((run) => run.operations === 0)) result = "passed, without a response to check";
+  else if (runs.every((run) => run.operations === 0)) result = "passed, with no responses to check";
   return (
     <b class="runs-passed">
       {experiment.isComplete ? `All ${count}` : `First ${count} of ${formatCount(experiment.numRuns)}`}{" "}

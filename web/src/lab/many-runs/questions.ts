@@ -35,7 +35,7 @@ export const readyQuestions: readonly Question[] = [
 
 /** Returns the question about the lab's scenario, which the engine has prepared for many seeds. */
 export function ownQuestion(text: string, hasMoves: boolean): Question {
-  const own = { title: hasMoves ? "Your moves" : "This scenario", text, measure: "outage", seeds: 20 };
+  const own = { title: hasMoves ? "Your run" : "This scenario", text, measure: "outage", seeds: 20 };
   return readyQuestions.find((question) => question.text === text) ?? own;
 }
 

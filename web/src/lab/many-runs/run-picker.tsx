@@ -59,7 +59,7 @@ export function RunPicker({ data, player }: { data: PlotData; player: Player }) 
       style={{ minHeight: `${80 + 54 * data.rows.length}px` }}
       ref={box}
       role="application"
-      aria-label={`${data.measure.title} of each run. Left and right select a run, up and down a variant, and Enter replays it.`}
+      aria-label={`${data.measure.title} of each run. Use the left and right arrows to select a run, up and down to switch variants, and Enter to replay it.`}
       // biome-ignore lint/a11y/noNoninteractiveTabindex: it handles keys.
       tabIndex={0}
       onKeyDown={onKeyDown}

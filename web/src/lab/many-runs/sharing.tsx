@@ -14,7 +14,7 @@ import { experiment as current, measure } from "./state";
 /** Downloads the finished runs, as `castaway run --csv` prints them. */
 export async function saveCsv(experiment: Experiment, player: Player): Promise<void> {
   const { text = "", problem } = await experiment.call({ kind: "csv" });
-  if (problem) player.notice.value = `The runs can't be saved: ${problem.text}`;
+  if (problem) player.notice.value = `The runs can’t be saved: ${problem.text}`;
   else downloadText("many-runs.csv", text, "text/csv");
 }
 
@@ -64,7 +64,7 @@ export async function openShareMenu(player: Player, anchor?: Element): Promise<v
       measure: measure.value,
       seeds,
     }).catch(() => {
-      player.notice.value = "The image can't be saved.";
+      player.notice.value = "The image can’t be saved.";
     });
   const items = [rows().length > 0 && { label: "Save the plot as PNG", run: save }];
   openMenu({ title: "Share this experiment", content, items }, anchor);

@@ -93,14 +93,14 @@ export async function replay(player: Player, { variant, seed }: Dot, description
   const { text = "", start = 0 } = response;
   const visit = currentVisit(player);
   replayed = { text, displaced: visit && { visit, version: runShelf().current } };
-  if (response.problem) player.notice.value = `The run can't be replayed: ${response.problem.text}`;
+  if (response.problem) player.notice.value = `The run can’t be replayed: ${response.problem.text}`;
   if (response.problem || !(await openRun(player, { kind: "open", text, time: Math.max(1, start) }))) {
     replayed = null;
     return;
   }
 
   replayed.text = player.saved.value; // the engine writes a visit anew
-  player.notice.value = `${description}. Your browser's Back button returns to the plot.`;
+  player.notice.value = `${description}. Use your browser’s Back button to return to the plot.`;
   addHistoryEntry();
 }
 

@@ -113,14 +113,14 @@ function straightenQuotes(text: string): string {
 /** A summary of etcdctl's syntax for transactions. */
 export function SyntaxHelp() {
   const rows = [
-    ['value("k") = "text"', "Compares bytes. It is false if the key does not exist."],
+    ['value("k") = "text"', "Compares the value’s bytes. Always false if the key doesn’t exist."],
     ['mod("k") = "7"', "The revision of the key’s last change."],
-    ['create("k") = "0"', "The revision that created it."],
-    ['version("k") > "1"', "The number of puts, from 1 at its creation."],
-    ['lease("k") = "1f"', "The ID of its lease."],
+    ['create("k") = "0"', "The revision that created the key."],
+    ['version("k") > "1"', "How many times the key has been written, starting at 1."],
+    ['lease("k") = "1f"', "The ID of the key’s lease."],
     ["put k text", "Writes a key. Add --lease=ID to attach it to a lease."],
-    ["get k", "Reads a key, or with --prefix all keys that begin with k."],
-    ["del k", "Deletes a key. It also takes --prefix."],
+    ["get k", "Reads a key. Add --prefix to read all keys starting with k."],
+    ["del k", "Deletes a key. Also accepts --prefix."],
   ];
   return (
     <details class="notes" onToggle={(event) => event.currentTarget.scrollIntoView({ block: "nearest" })}>
@@ -136,11 +136,11 @@ export function SyntaxHelp() {
         ))}
       </dl>
       <p>
-        The operators are <code>=</code>, <code>!=</code>, <code>&lt;</code> and <code>&gt;</code>. For a key
-        that does not exist, all numbers are 0. The <b>then</b> branch runs if every compare is true.
+        The operators are <code>=</code>, <code>!=</code>, <code>&lt;</code>, and <code>&gt;</code>. If a key
+        doesn’t exist, all its numbers are 0. The <b>then</b> branch runs if every compare is true.
       </p>
       <p>
-        A variable is written <code>$v</code>, and a sum <code>$v+1</code>. <kbd>Ctrl</kbd>+<kbd>Enter</kbd>{" "}
+        Write <code>$v</code> for a variable and <code>$v+1</code> for a sum. <kbd>Ctrl</kbd>+<kbd>Enter</kbd>{" "}
         starts the attack.
       </p>
     </details>

@@ -12,7 +12,7 @@ import { TaskPage } from "./page";
 export function OwnTask({ encoded, link }: { encoded: string; link: URLSearchParams }) {
   const [reply, setReply] = useState<Reply | undefined>(encoded ? undefined : {});
   useEffect(() => {
-    const damaged: Reply = { problem: "This link is damaged. Check that all of it was copied." };
+    const damaged: Reply = { problem: "This link is damaged. Check that you copied all of it." };
     const open = async (source: string | null) =>
       setReply(source === null ? damaged : await callTasks({ source }));
     if (encoded) void decodeTask(encoded).then(open);
@@ -37,13 +37,13 @@ export function OwnTask({ encoded, link }: { encoded: string; link: URLSearchPar
     <MessagePage>
       <h1>Your own exercise</h1>
       <p>
-        Choose a task file to open it as an exercise. The address of that page contains the whole file, so you
-        can give it to your students as it is. Nothing is uploaded.
+        Choose a task file to open it as an exercise. The exercise’s URL will contain the whole file, so it’s
+        all your students need. Nothing is uploaded.
       </p>
       <input type="file" aria-label="Task file" onChange={(event) => void choose(event.currentTarget)} />
       <p role="alert">{reply.problem}</p>
       <p>
-        The format is in <code>docs/reference/lesson-format.md</code>. For a file to start from, run{" "}
+        The format is described in <code>docs/reference/lesson-format.md</code>. To get a sample file, run{" "}
         <code>castaway exercises counter</code>.
       </p>
     </MessagePage>

@@ -47,7 +47,7 @@ export function TaskPage(props: LevelProps) {
       changes={[place.phase, place.moves.length, level.hintCount]}
     >
       <Story level={level} />
-      {level.problem && <p role="alert">That did not work: {level.problem}.</p>}
+      {level.problem && <p role="alert">That didn’t work: {level.problem}.</p>}
       {props.saved?.versions}
     </Frame>
   );

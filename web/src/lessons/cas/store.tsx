@@ -40,7 +40,7 @@ export function Store({ figure }: { figure: Figure }) {
       <section class={`c-store${readAt ? " past" : ""}`} aria-label="The store" tabIndex={0}>
         <small>The store{readAt && ` at #${readAt.number}`}</small>
         <div class="c-keys" aria-live={readAt ? "polite" : "off"}>
-          {readAt?.isCompacted && <p>This can’t be read. Its history has been cleared.</p>}
+          {readAt?.isCompacted && <p>This revision has been cleared and can’t be read.</p>}
           {keys.map((key) => (
             <div key={key.key} class={`c-key${key.exists ? "" : " missing"}`}>
               <KeyPicture pair={key} />
@@ -77,7 +77,7 @@ function useTicks(isRunning: boolean): number {
 
 /** The time that a lease has left, as a share of its TTL. */
 function Timer({ ttl, share, isKeptAlive }: { ttl: number; share: number; isKeptAlive: boolean }) {
-  const label = `A lease of ${ttl} seconds, which ${isKeptAlive ? "is kept alive" : "runs out"}`;
+  const label = `A ${ttl}-second lease that is ${isKeptAlive ? "being kept alive" : "running out"}`;
   return (
     <svg
       class={`c-timer ${isKeptAlive ? "good" : "warn"}`}

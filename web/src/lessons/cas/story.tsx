@@ -41,7 +41,7 @@ export function Dare({ level }: { level: Level }) {
 
 function adviceOf(level: Level): string | undefined {
   const { text, view, figure, hasHint, hintCount } = level;
-  if (view?.undo) return "Nobody can be harmed from here. Undo, and try something else.";
+  if (view?.undo) return "Nothing can go wrong from here. Undo and try something else.";
   const move = hintedMove(level);
   if (!move) return hasHint ? text.hints?.[hintCount - 1] : undefined;
 
@@ -122,7 +122,7 @@ function Tally({ result: { status, headline, scope, variant, total, failing } }:
     <div class={`c-tally ${status}`}>
       {variant && (
         <p class="c-variant">
-          It holds from the usual start, but not from this one: <Marked text={variant} />
+          Your fix survives the usual start, but not this one: <Marked text={variant} />
         </p>
       )}
       <b>{headline}</b>

@@ -87,7 +87,7 @@ function Slider({ op, index, dots, onDrag, onMove }: BoardProps & { op: PuzzleOp
       aria-valuemin={op.from}
       aria-valuemax={op.to}
       aria-valuenow={dot.time}
-      aria-valuetext={`Time ${dot.time}, number ${rank + 1}: ${dot.text}`}
+      aria-valuetext={`Time ${dot.time}, position ${rank + 1}: ${dot.text}`}
       onPointerDown={(event) => follow(event, onDrag)}
       onPointerMove={(event) => follow(event, onDrag)}
       onPointerUp={(event) => follow(event, onMove)}

@@ -132,7 +132,7 @@ function Story(props: { puzzle: Puzzle; place: Place; dots: Dot[]; hints: number
         </span>
       </h2>
       {place.puzzle === 0 && (
-        <p class="h-wide">Can you trust the store? You see only what Ann and Bob saw.</p>
+        <p class="h-wide">Can you trust the store? All you know is what Ann and Bob saw.</p>
       )}
       <p class={hasNote ? "h-wide" : ""}>{text?.about}</p>
       <ol class={`story-steps h-order ${isSolved ? "h-wide" : ""}`}>
@@ -151,7 +151,7 @@ function Story(props: { puzzle: Puzzle; place: Place; dots: Dot[]; hints: number
       )}
       {hasNote && !isSolved && (
         <Hint>
-          {place.hasClaimed && <b>One does. </b>}
+          {place.hasClaimed && <b>One order does fit. </b>}
           {hints === 0
             ? "Move the dots until all are green."
             : hints === 1
@@ -165,5 +165,5 @@ function Story(props: { puzzle: Puzzle; place: Place; dots: Dot[]; hints: number
 
 function formatSolution({ orders }: Puzzle): string {
   const steps = orders.find(fits)?.map((effect) => effect.text);
-  return steps ? `Try: ${steps.join(" ")}` : "Wherever the dots go, one stays red. So no order fits.";
+  return steps ? `Try: ${steps.join(" ")}` : "Wherever the dots go, one stays red, so no order fits.";
 }

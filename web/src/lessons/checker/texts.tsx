@@ -6,31 +6,31 @@ export const texts = [
   {
     title: "At the same time",
     about:
-      "A bar runs from a request to its response. The store acts at one moment in between. Drag the dots to say when.",
-    hint: "Bob asked later. Must he be served later?",
+      "A bar runs from a request to its response. The store acts at one moment in between. Drag the dots to show when.",
+    hint: "Bob asked later. Does he have to go second?",
     moral: "Where bars overlap, either one may go first.",
   },
   {
     title: "Old news",
-    about: "Ann gets her OK, and tells Bob to look. He is told pizza.",
+    about: "Ann gets her OK and tells Bob to look. He reads pizza.",
     hint: "How early can Bob’s dot go?",
-    moral: "Ann had her OK before Bob even asked. He was owed sushi.",
+    moral: "Ann got her OK before Bob even asked, so he should see sushi.",
   },
   {
     title: "There and back",
     about: "Ann’s write is slow. Meanwhile, Bob asks twice.",
-    hint: "Try Ann’s dot before, between and after Bob’s.",
-    moral: "Either response alone is fine. But once sushi was seen, pizza can’t return.",
+    hint: "Try Ann’s dot before, between, and after Bob’s.",
+    moral: "Either response alone is fine. But once Bob sees sushi, pizza can’t return.",
   },
   {
     title: "The last word",
-    about: "Bob writes tacos, and gets the last OK. Then he reads sushi.",
+    about: "Bob writes tacos and gets the last OK. Then he reads sushi.",
     hint: "The two writes overlap.",
-    moral: "The last OK need not belong to the last write.",
+    moral: "The last OK doesn’t always belong to the last write.",
   },
   {
     title: "No response",
-    about: "Ann hears nothing, and gives up. Only then does Bob ask, twice.",
+    about: "Ann hears nothing and gives up. Only then does Bob ask, twice.",
     hint: "Ann has stopped waiting. Has her request stopped?",
     moral: "A timeout ends the waiting, not the write. It may land later, or never.",
   },
@@ -38,14 +38,14 @@ export const texts = [
     title: "Two winners",
     about: "Both use compare-and-swap, and both are told OK.",
     hint: "What does the second compare find?",
-    moral: "Whoever goes second finds no pizza. One of them was owed a no.",
+    moral: "Whoever goes second finds no pizza, so that compare should fail.",
   },
 ];
 
 const notes = Object.entries({
-  "Ask first": "Bob asks after Ann has sent her write, and gets the old value. Is the store wrong?",
-  "Likely answers": "Yes, because she was first. But that counts only once she has her OK.",
-  Say: "One order that fits proves a history right. To prove it wrong, a checker must rule out every order.",
+  "Ask first": "After Ann has sent her write, Bob asks and gets the old value. Is the store wrong?",
+  "Likely answers": "Yes, because she went first. But that only counts once she has received her OK.",
+  Say: "It takes just one order that fits to prove a history correct. To prove it wrong, a checker has to rule out every order.",
 }).map(([label, text]) => ({ label, text: [{ text }] }));
 
 const command = `cd examples/histories/puzzles
@@ -71,12 +71,13 @@ export function Names() {
     Price: (
       <>
         <p>
-          Each server must first hear from most of the others. That takes time (the trade-off called{" "}
-          <b>PACELC</b>), and one that is cut off can’t answer at all (<b>CAP</b>).
+          Before answering, a server must hear from a majority. That takes time (the trade-off called{" "}
+          <b>PACELC</b>), and a server that’s cut off can’t answer at all (<b>CAP</b>).
         </p>
         <p>
           etcd pays that price, except for <b>serializable</b> reads, which may be stale.{" "}
-          <b>Sequential consistency</b> allows “Old news” too: it keeps only each person’s own order.
+          <b>Sequential consistency</b> allows “Old news” too, since it only keeps each person’s own requests
+          in order.
         </p>
       </>
     ),

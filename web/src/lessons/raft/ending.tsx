@@ -29,13 +29,13 @@ export function Ending() {
         </ol>
         <nav aria-label="What to do next">
           <a href={pageUrl("lab")}>
-            <b>Open the lab →</b> Every move is allowed, and your eight rules are switches.
+            <b>Open the lab →</b> Make any move you like and switch your eight rules on or off.
           </a>
           <a href={rulesUrl()}>
-            <b>Write Figure 2 →</b> Put your rules as precisely as the paper does.
+            <b>Write Figure 2 →</b> State your rules as precisely as the Raft paper does.
           </a>
           <a href={pageUrl("lessons", further?.name)}>
-            <b>Go further →</b> Reads, snapshots and new members.
+            <b>Go further →</b> Learn about reads, snapshots, and new members.
           </a>
         </nav>
       </main>

@@ -81,7 +81,7 @@ function PracticeLink({ name }: { name: string }) {
   if (!first) return null;
   return (
     <p>
-      <a href={pageUrl("logs", `practice=${first}&upto=${last}`)}>Practise on new tables of logs</a>
+      <a href={pageUrl("logs", `practice=${first}&upto=${last}`)}>Practice on new sets of logs</a>
     </p>
   );
 }
@@ -103,14 +103,14 @@ function keyOf({ page, place, run, view, result, decision }: Lesson): [string, s
   if (result === "held" && place.rival) return ["Your rule stops this attack too.", "good"];
   if (result === "held") return ["It stops this attack. Does it stop every attack?", "open"];
   if (decision) return [decision.text, "decision"];
-  if (place.rival) return ["One more test: this attack breaks another rule. And yours?", ""];
+  if (place.rival) return ["This attack breaks another rule. Does it break yours?", ""];
   if (place.run === 0) return [run.title, ""];
 
   const sentences = {
-    you: place.isSolved ? "Bonus: can you break the rule that you rejected?" : "Can you break this rule?",
+    you: place.isSolved ? "Bonus: can you break the rule you rejected?" : "Can you break this rule?",
     show: page.runs[0]?.level ? "This time, we make the moves." : "Same moves, new rule. Does it hold?",
     replay: `${place.isOwnAttack ? "Your" : "The same"} attack, new rule. Does it hold?`,
-    counter: "Not so fast. Here is our attack on it.",
+    counter: "Not so fast. Here’s our attack on it.",
   };
   return [sentences[place.source], ""];
 }

@@ -27,7 +27,7 @@ export function Randomness() {
   const { measured, unfinished, median, max } = row.summary;
   return (
     <div class="randomness">
-      <p>Each dot is one crash. Each tie adds one timeout.</p>
+      <p>Each dot is one crash. Every tie adds another timeout.</p>
       <div class="plot-box" ref={box}>
         <svg class="plot" {...size} role="img" aria-label={`${noLeader.title}: median ${median.text}`}>
           <DotPlot
@@ -49,8 +49,8 @@ export function Randomness() {
       </label>
       <p aria-live="polite">
         {unfinished > 0
-          ? `In ${unfinished} of ${measured} runs, nobody has won by the end.`
-          : `All ${measured} runs have a winner, the slowest after ${max.text}.`}
+          ? `In ${unfinished} of ${measured} runs, nobody wins in time.`
+          : `All ${measured} runs elect a leader. The slowest takes ${max.text}.`}
       </p>
     </div>
   );

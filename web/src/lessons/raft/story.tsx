@@ -78,7 +78,7 @@ function promptOf({ place, run, view }: Lesson): string {
   if (view.deadEnd) return "";
   const isFirst = place.moves.length === 0;
   if (isFirst && (place.run === 0 || run.firstPrompt)) {
-    const prompt = run.firstPrompt ?? "Your move: tap a member or a client. It can be done in MOVES.";
+    const prompt = run.firstPrompt ?? "Your move: tap a member or a client. You can win in MOVES moves.";
     return prompt.replace("MOVES", String(run.script?.length));
   }
   if (!view.offers?.includes("wait")) return "Your move.";
@@ -86,7 +86,7 @@ function promptOf({ place, run, view }: Lesson): string {
   const quick = readsOvertake ? "A fault or a read" : "A fault";
   return (
     run.waitPrompt ??
-    `Time stands still. ${quick} overtakes the messages. Any other move first lets them arrive.`
+    `Time stands still. ${quick} would beat the messages. Any other move lets them arrive first.`
   );
 }
 
@@ -99,7 +99,7 @@ function unaskedLeaderOf({ place, view }: Lesson): string {
     (m) => m.role === "leader" && !reads.some((move) => move.member === m.name),
   );
   return leader && reads[0] && !view.deadEnd
-    ? ` For now, ${reads[0].client} won’t read at ${leader.name}, which reaches too few others: lesson 9 says why.`
+    ? ` For now, ${reads[0].client} won’t read at ${leader.name}, which can’t reach a majority. Lesson 9 explains why.`
     : "";
 }
 
@@ -108,7 +108,7 @@ function Advice({ lesson }: { lesson: Lesson }) {
   if (lesson.problem) {
     return (
       <p role="alert">
-        That did not work, because the engine has stopped: {lesson.problem}.{" "}
+        That didn’t work because the engine has stopped: {lesson.problem}.{" "}
         <button type="button" class="link-button" onClick={lesson.tryAgain}>
           Try again
         </button>
@@ -123,15 +123,15 @@ function Advice({ lesson }: { lesson: Lesson }) {
 
 function adviceOf(lesson: Lesson): ComponentChildren {
   const { hint, run, view } = lesson;
-  if (view.deadEnd) return `${view.deadEnd} Undo, or start over.`;
+  if (view.deadEnd) return `${view.deadEnd} Undo or start over.`;
   if (hint === "question") return run.hint;
   if (hint === "searching") return "Let’s see …";
   if (!hint) return unaskedAdviceOf(lesson);
 
-  if (!hint.moves) return "We know no attack on this rule.";
+  if (!hint.moves) return "We don’t know of an attack on this rule.";
   if (hint.undo > 0) {
     const moves = hint.undo > 1 ? `${hint.undo} moves` : "your last move";
-    return `${view.later ?? hint.reason ?? ""} We see no quick win from here. Take back ${moves}, or start over.`;
+    return `${view.later ?? hint.reason ?? ""} We can’t see a quick win from here. Undo ${moves} or start over.`;
   }
   const rest = hint.moves.length > 1 ? `You can win in ${hint.moves.length} moves.` : "That wins.";
   return `${hintedMove(lesson)?.text}. ${rest}`;
@@ -144,9 +144,9 @@ function unaskedAdviceOf({ place, view, go }: Lesson): ComponentChildren {
   return (
     view.retryClient && (
       <>
-        That is no win yet: a majority is connected, and would serve {view.retryClient} on another try.{" "}
+        That’s not a win yet. A majority is still connected and would serve {view.retryClient} on a retry.{" "}
         <button type="button" class="link-button" onClick={() => go(withMove(place, "retry"))}>
-          Play that try
+          Play the retry
         </button>
       </>
     )
@@ -162,7 +162,7 @@ function Score({ lesson: { place, run } }: { lesson: Lesson }) {
       <Icon name="star" />
       <span>
         You broke it in {count} {count === 1 ? "move" : "moves"}.{" "}
-        <small>{count <= shortest ? "There is no shorter way." : `It can be done in ${shortest}.`}</small>
+        <small>{count <= shortest ? "There’s no shorter way." : `The shortest win takes ${shortest}.`}</small>
       </span>
     </p>
   );
@@ -180,8 +180,8 @@ export function Choice({ lesson: { page, place, go } }: { lesson: Lesson }) {
         </button>
       ))}
       <p class="soft">
-        Pick one, and{" "}
-        {isReplayed ? `it faces ${place.isOwnAttack ? "your" : "that"} attack` : "see whether it holds"}.
+        Pick one to see whether it{" "}
+        {isReplayed ? `stops ${place.isOwnAttack ? "your" : "that"} attack` : "holds"}.
       </p>
     </fieldset>
   );
@@ -208,7 +208,7 @@ export function Names({
       <p>{why}</p>
       {duplicate && (
         <p>
-          {duplicate} Raft alone does not prevent that: see{" "}
+          {duplicate} Raft alone doesn’t prevent that. See{" "}
           <a href={pageUrl("lessons", "cas-4-paid-twice")}>Paid twice</a>.
         </p>
       )}

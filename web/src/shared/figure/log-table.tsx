@@ -64,7 +64,7 @@ export function LogTable({ drawing, layout, margin = 0, svgRef = null }: Props) 
       ref={svgRef}
       viewBox={`0 0 ${layout.width + 2 * margin} ${layout.height + 2 * margin}`}
       role="img"
-      aria-label={`The term of each entry. ${drawing.rows.map(describeRow).join(" ")}`}
+      aria-label={`Raft logs, showing the term of each entry. ${drawing.rows.map(describeRow).join(" ")}`}
     >
       <g transform={`translate(${margin} ${margin})`}>
         <Headings drawing={drawing} layout={layout} />

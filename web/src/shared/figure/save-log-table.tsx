@@ -54,7 +54,7 @@ function Preview({ drawing, hasAnswers }: Omit<Props, "buttonClass">) {
         {hasAnswers && (
           <label>
             <input type="checkbox" checked={showsAnswers} onChange={() => setShowsAnswers(!showsAnswers)} />{" "}
-            With the answers
+            Include the answers
           </label>
         )}
         <button type="button" class="button" onClick={saveSvg}>

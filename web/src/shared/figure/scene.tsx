@@ -418,14 +418,14 @@ function MemberNote({ note, size }: { note: PlacedNote; size: number }) {
 /** Returns all that the figure shows of a cluster, for screen readers. */
 function describeCluster({ members, clients = [], blocked = [], sides = [] }: Cluster): string {
   const roles: Record<string, string> = {
-    leader: "wears a crown",
+    leader: "is a leader",
     down: "is down",
-    candidate: "asks for votes",
+    candidate: "is asking for votes",
   };
   const ofMember = (m: Member) => [
     m.name,
     roles[m.role],
-    m.votes && `has ${m.votes} of them`,
+    m.votes && `has ${m.votes} so far`,
     !m.notes?.includes(m.tally?.text ?? "") && m.tally?.text,
     m.isSaving && "is saving",
     m.term && `term ${m.term}`,

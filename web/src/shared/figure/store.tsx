@@ -13,7 +13,7 @@ export function StoreFigure({ store: { clients, keys, revision } }: { store: Sto
           <p class="k-title">
             <b>The store</b> at revision <RevisionPill revision={revision} />
           </p>
-          <table aria-label="The keys of the store">
+          <table aria-label="Keys in the store">
             <thead>
               <tr>
                 {["key", "value", "create revision"].map((title) => (
