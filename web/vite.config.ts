@@ -7,6 +7,7 @@ import { inlineFrontCss } from "./build/inline-css.ts";
 import { precache } from "./build/precache.ts";
 import { prerenderPages } from "./build/prerender.ts";
 import { emitSubpages } from "./build/subpages.ts";
+import { labFragment } from "./src/shared/lab-fragment.ts";
 
 const moduleBytes = Object.fromEntries([
   ...["castaway", "tasks", "terminal"].map((name) => [name, statSync(`engine/${name}.wasm`).size]),
@@ -16,7 +17,7 @@ const moduleBytes = Object.fromEntries([
 export default defineConfig({
   // Relative, so that the built page works from any folder.
   base: "./",
-  define: { __MODULE_BYTES__: moduleBytes },
+  define: { __MODULE_BYTES__: moduleBytes, __LAB_FRAGMENT__: JSON.stringify(labFragment.source) },
   plugins: [
     prerenderPages(),
     inlineFrontCss(),

@@ -73,6 +73,8 @@ test("the lab works offline, and so do the pages of bugs, lessons, and questions
   await expect(page).toHaveURL(/lab\.html\?embed=cluster#q=odd$/);
   await page.goto(`${host.url}questions/odd.html#q=watch`);
   await expect(page.locator(".lab h1")).toHaveText("Can a watch miss a change?");
+  await page.goto(`${host.url}questions/odd.html#anything`);
+  await expect(page.locator(".article h1")).toHaveText("Why an odd number of members?");
   await page.goto(`${host.url}bugs/vote-not-persisted.html`);
   await expect(bugFigure(page)).toBeVisible();
   await page.goto(`${host.url}lessons/02-lost-write.html#&homework=7`);

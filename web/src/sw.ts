@@ -27,6 +27,8 @@ interface FetchEvent extends ExtendableEvent {
 export {};
 
 declare const __PRECACHE__: { version: string; files: string[]; pages: string[]; onDemand: string[] };
+/** The pattern in shared/lab-fragment.ts. */
+declare const __LAB_FRAGMENT__: string;
 
 const scope = globalThis as unknown as WorkerScope;
 const { version, files, pages, onDemand } = __PRECACHE__;
@@ -150,7 +152,7 @@ function redirectToParent(url: string): Response | undefined {
 
   const { search, hash } = new URL(url);
   const params = hash.replace(/^[^&]*/, "");
-  const asksForLab = page === "questions" && hash.length > params.length + 1; // as in questions/NAME.html#q=OTHER
+  const asksForLab = page === "questions" && RegExp(__LAB_FRAGMENT__).test(hash); // as in questions/NAME.html#q=OTHER
   if (asksForLab) return Response.redirect(`${root}lab.html${search}${hash}`);
   return Response.redirect(`${root}${page}.html${search}#${name}${params}`);
 }

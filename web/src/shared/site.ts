@@ -1,4 +1,5 @@
 import { isSingleFile } from "../engine/load";
+import { labFragment } from "./lab-fragment";
 
 /** The pages of the site. */
 export type Page = "front" | "lab" | "learn" | "questions" | "bugs" | "lessons" | "logs" | "terminal";
@@ -15,7 +16,7 @@ const labParams = ["embed", "at", "keys", "hide", "goal", "stage", "measure", "s
  */
 export function isLabAddress(search: string, hash: string): boolean {
   const query = new URLSearchParams(search);
-  return /^#((lab|file)(&|$)|\w+=)/.test(hash) || labParams.some((name) => query.has(name));
+  return labFragment.test(hash) || labParams.some((name) => query.has(name));
 }
 
 /**
