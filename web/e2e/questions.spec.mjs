@@ -26,6 +26,17 @@ test("the lab plays a question, and then hands over", main, async ({ page, p, ot
   await expect(title(page)).toHaveText("The lab");
 });
 
+test("a changed question survives a reload after its address is entered again", async ({ page, p }) => {
+  await p.open("lab.html#q=failover");
+  await p.rest();
+  await p.client("Bob", "Write tacos");
+  const changed = await p.summary();
+  await p.open(page.url());
+  expect(await p.summary()).toEqual(changed);
+  await page.reload();
+  await expect.poll(() => p.summary()).toEqual(changed);
+});
+
 test("the menu plays a question, and its address leads back to it", async ({ page, p }) => {
   await p.open();
   await p.useTool("Questions");

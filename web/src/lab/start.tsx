@@ -51,6 +51,11 @@ export function startLab(root: HTMLElement): void {
     if (link !== "") void openLink(player);
     if (live !== "") void new LiveCluster(player, live).open();
   });
+  // Entering the current address again clears the history entry's state without changing the fragment.
+  addEventListener("popstate", () => {
+    if (!hasNewLayout()) markVisited();
+  });
+
   startAutosave(player);
   void openFirstRun(player).then(() => {
     markVisited();
