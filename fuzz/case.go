@@ -66,8 +66,8 @@ func Parse(text string) (Case, error) {
 	return Case{Config: s.WithoutBug().Config(), Length: s.Length(), Bug: s.Bug(), Audit: true}, nil
 }
 
-// WithBugApplied returns a copy of c whose Config contains the injected bug that c.Bug names, if any, and the fuzzer's
-// checks of each step (raftsim.Config.Monitor), which are active only without a bug.
+// WithBugApplied returns a copy of c that is ready to simulate. Its Config contains the bug named by c.Bug, if any, and
+// the fuzzer's per-step checks (raftsim.Config.Monitor), which are active only when there is no bug.
 func (c *Case) WithBugApplied() Case {
 	p := c.Clone()
 	p.Config.Monitor = monitor.New

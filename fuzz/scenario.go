@@ -11,7 +11,7 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 )
 
-// RunScenario is [scenario.Run] with the fuzzer's checks of each step, of permissions and of the stores, so that a
+// RunScenario is like [scenario.Run] but adds the fuzzer's checks of each step, permissions, and the stores, so that a
 // finding fails in the same way when it is run from its file. These checks replace options.Monitor and options.Audit.
 func RunScenario(s *scenario.Scenario, options scenario.Options) (*scenario.Result, error) {
 	permissions := permission.NewChecker()

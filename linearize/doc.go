@@ -6,8 +6,8 @@
 // Correctness Condition for Concurrent Objects", 1990). An operation whose outcome is [Unknown], for example after
 // a timeout, may take effect at any time after its call, or never.
 //
-// To check a system, describe its correct behavior as a [Model], record each operation of its clients as an [Event],
-// and pass that list, the history, to [CheckModel]:
+// To check a system, describe its correct behavior as a [Model] and record each client operation as an [Event]. Then
+// pass the list of events (the history) to [CheckModel]:
 //
 //	verdict := linearize.CheckModel(model, history, linearize.Options{})
 //	if verdict.Result != linearize.Linearizable {
@@ -17,13 +17,13 @@
 // The problem is NP-complete, so every check has a budget and may end [Undecided], which never counts as a pass.
 // Budgets count steps and bytes rather than seconds, so a verdict is the same on every machine.
 //
-// The [guide] shows how to record and check a history. The packages below this one are:
+// The [guide] shows how to record and check a history. The subpackages are:
 //
 //	kvcheck     linearizability of a History of etcd requests, in nearly linear time
 //	guarantee   the store's other guarantees, and incremental checking of a running cluster
 //	observed    some of those guarantees for a history file without an applied log
 //	crosscheck  a second opinion from porcupine, without any of our own searches
-//	model       registers, locks, queues and other common models, by name
+//	model       registers, locks, queues, and other common models, by name
 //	history     readers and a writer for history files
 //	report      verdicts as HTML
 //
@@ -31,16 +31,16 @@
 //
 // The remaining sections explain the algorithms. You don't need them to use the package.
 //
-// [CheckModel] checks each partition of the state separately, and tries the following three algorithms in order,
-// after the model's own (Model.Solve) if there is one.
+// [CheckModel] checks each partition of the state separately. It tries the model's own algorithm (Model.Solve) if there
+// is one, and then the following three, in order.
 //
 // # The sweep
 //
-// The sweep processes calls and returns in time order, and tracks every configuration that is possible at that
-// time: a state, and the set of operations in flight that have already taken effect in it. Writes take effect as
-// late as possible. When an operation returns, each configuration that lacks it is extended by it, possibly after
-// other operations in flight. Configurations in which its response is wrong are dropped. If none is left, the
-// history is not linearizable. For a register that starts at 0:
+// The sweep processes calls and returns in time order, tracking every configuration that is possible so far. A
+// configuration is a state together with the in-flight operations that have already taken effect in it. Writes take
+// effect as late as possible: when an operation returns, the sweep applies it to each configuration that doesn't
+// include it yet, possibly after other in-flight operations, and drops those in which its response is wrong. If no
+// configuration is left, the history is not linearizable. For example, take a register that starts at 0:
 //
 //	event                    configurations afterwards
 //	A calls write 1          (0, {})
@@ -50,8 +50,8 @@
 //	C calls read, gets 1     none: a violation
 //
 // An operation with an unknown outcome stays in flight forever. The number of configurations grows
-// exponentially with the number of concurrent writes. When there are too many, the sweep gives up, and passes on
-// the segment of the history since it last had a single configuration. The method is Lowe's just-in-time
+// exponentially with the number of concurrent writes. When there are too many, the sweep gives up and hands the next
+// algorithm the segment of the history since it last had a single configuration. The method is Lowe's just-in-time
 // linearization ("Testing for Linearizability", 2017).
 //
 // # Registers with unique values
@@ -59,7 +59,7 @@
 // If the model is a register (see Model.Access) and every observed value was written only once, each read
 // identifies its write, and no search is needed (Gibbons and Korach, "Testing Shared Memories", 1997). A write and
 // the reads of its value form a group, which is contiguous in every linearization. A successful compare-and-swap
-// ends one group and starts the next, and so chains them into a block. These are two blocks:
+// ends one group and starts the next, chaining them into a block. Here are two blocks:
 //
 //	[write 1, read 1, cas 1→2, read 2]    [write 3, read 3]
 //
@@ -67,9 +67,10 @@
 // their first return or their last call, whichever is earlier, satisfies all these constraints if any order does.
 // One pass over the result then either confirms it or finds the violation, in O(n log n) time overall.
 //
-// A write with an unknown outcome is included only if its value was observed. A failed compare-and-swap identifies no
-// write, and is inserted into the finished order. If it fits nowhere, another order might have room for it, so the
-// segment goes to the search. The same happens if observed values repeat, unless one of them was never written.
+// A write with an unknown outcome is included only if its value was observed. Since a failed compare-and-swap doesn't
+// identify a write, it is inserted into the finished order. If it doesn't fit anywhere, another order might still have
+// room for it, so the segment goes to the depth-first search. The same happens if observed values repeat, unless one of
+// them was never written.
 //
 // # Depth-first search
 //
@@ -82,34 +83,34 @@
 //
 // # Equal times
 //
-// If a client calls an operation at the time when its previous one returned, the times alone would let the two swap.
-// With Model.SequentialClients, the sweep and the search hold such an operation back until its predecessor has taken
-// effect, and the blocks of a register are sorted topologically. The search doesn't even look at it until then, which
-// keeps a long chain of ties as cheap as any other sequence. A model's own solver ignores ties, so its order counts
-// only if it happens to respect them.
+// If a client calls an operation at the same time as its previous one returns, the timestamps alone would allow either
+// order. With Model.SequentialClients, the sweep and the search hold the second operation back until the first has
+// taken effect, and a register's blocks are sorted topologically. The search doesn't even look at the second operation
+// until then, which keeps a long chain of ties as cheap as any other sequence. A model's own solver ignores ties, so
+// its order is used only if it happens to respect them.
 //
 // # Windows
 //
-// Old timeouts can make the search hopeless although a person sees the violation at once, as in "write 8, write 9,
-// read 8". So if the search ends undecided, short runs of consecutive responses (windows) are checked on their own,
-// from where the search got stuck to the end. Operations that returned before a window are dropped, and the state is
-// unknown instead (see Model.FromAnyState). Operations that overlap it, including all earlier timeouts, may take effect
-// or not. Every linearization of the history contains one of the window, so a window without any proves a violation.
-// A window can't prove that the history is linearizable.
+// Old timeouts can make the search hopeless even when a person would see the violation at once, as in "write 8, write
+// 9, read 8". If the search ends undecided, the checker therefore examines short runs of consecutive responses, called
+// windows, from where the search got stuck to the end of the history. It drops the operations that returned before the
+// window and treats the state as unknown (see Model.FromAnyState). Operations that overlap the window, including all
+// earlier timeouts, may or may not take effect. Because every linearization of the history contains one of the window,
+// a window with no linearization proves a violation. Windows can never prove that the history is linearizable.
 //
 // # Minimal explanations
 //
-// A violation is explained by a core: a small set of responses that contradict each other. Deleting operations
-// would not find one, because deleting a write makes a correct read look wrong. Instead, an operation is relaxed:
-// its outcome becomes unknown. That only adds possible linearizations, so a violation that survives is caused by
-// the remaining responses.
+// A violation is explained by a core, a small set of responses that contradict each other. We can't find one by
+// deleting operations, because deleting a write makes a correct read look wrong. Instead, we relax an operation by
+// making its outcome unknown. Relaxing only adds possible linearizations, so if the violation survives, it must be
+// caused by the remaining responses.
 //
 // [FindModelCore] first finds the shortest violating prefix of the history by binary search. It then relaxes halves,
-// quarters and finally single operations, and keeps each relaxation that preserves the violation, as in delta debugging
+// quarters, and finally single operations, keeping each relaxation that preserves the violation, as in delta debugging
 // (Zeller and Hildebrandt, "Simplifying and Isolating Failure-Inducing Input", 2002). Because relaxation is monotonic,
 // one pass over single operations leaves a minimal core. In the example above, the core is write 1 and the two reads.
-// The response to write 2 is not needed, because the first read proves that it took effect. If write 2 has timed
-// out, it is listed beside the core, because an order that explains the first read no longer does so without it.
+// The response to write 2 is not needed, because the first read proves that it took effect. If write 2 timed out,
+// it is listed next to the core, because the first read can't be explained without it.
 //
 // [porcupine]: https://github.com/anishathalye/porcupine
 // [guide]: https://github.com/castaway-kv/castaway/blob/main/docs/test/histories.md

@@ -34,14 +34,14 @@ func (o Outcome) String() string {
 	return fmt.Sprintf("outcome %d", uint8(o))
 }
 
-// NotRecorded stands for a revision, version, lease ID or count that is missing from a recorded response. It matches
-// every number.
+// NotRecorded is a placeholder for a revision, version, lease ID, or count that is missing from a recorded response. It
+// matches any number.
 const NotRecorded = spec.NotRecorded
 
 // Operation is one request of one client, as the client saw it.
 type Operation struct {
-	// Client that sent the request. A client has one operation at a time, but may continue
-	// after one whose outcome is Unknown.
+	// Client identifies who sent the request. A client runs one operation at a time, although it may move on after one
+	// whose outcome is Unknown.
 	Client int
 	// Call and Return are times on one clock that all clients share, such as a counter of events. Operations are
 	// concurrent if their closed intervals [Call, Return] overlap, unless they have the same client. For an Unknown
@@ -99,7 +99,7 @@ type AppliedEntry struct {
 	Op int
 	// Request is the request as it was applied. The expiry of a lease is a kv.LeaseRevokeRequest.
 	Request kv.Request
-	// Changed reports whether the request created Revision. A failed comparison, a deletion of no keys and a
+	// Changed reports whether the request created Revision. A failed comparison, a deletion of no keys, and a
 	// compaction use up an index, but no revision.
 	Changed bool
 }

@@ -15,16 +15,16 @@ type Model[S, I, O any] struct {
 	Init S
 	// InitPartition, if not nil, overrides Init with a separate initial state for each partition, such as a key.
 	InitPartition func(part string) S
-	// Step returns the state after an operation, and whether the operation can have had the output out. A nil out means
-	// that the outcome is unknown, so that every output is allowed. Step then returns false if the operation can't have
-	// happened at all in this state, such as the acquisition of a lock that is held.
+	// Step applies an operation to a state. It returns the new state and whether the operation could have produced the
+	// output out. A nil out means that the outcome is unknown, so any output is allowed. In that case, Step returns
+	// false only if the operation is impossible in this state, such as acquiring a lock that is already held.
 	Step func(state S, in I, out *O) (next S, ok bool)
 	// Equal compares states. If it is nil, == is used, and S must be comparable.
 	Equal func(a, b S) bool
-	// Hash returns equal numbers for equal states. It may be nil, but makes searches faster.
+	// Hash returns equal numbers for equal states. It is optional but makes searches faster.
 	Hash func(S) uint64
 	// Size, if not nil, returns the size of a state in bytes. Set it if Step copies a state that can grow large, so
-	// that the budgets of steps and memory account for that.
+	// that the step and memory budgets account for the copying.
 	Size func(S) int
 	// Partition, if not nil, names the independent part of the state that an operation accesses, such as a key. Each
 	// partition is checked separately, which gives the same verdict much faster.
@@ -50,9 +50,9 @@ type Model[S, I, O any] struct {
 	// every history that this model accepts from some state. If a history is too hard to search as a whole, the checker
 	// uses the variant to look for a violation in short parts. See "Windows" in the package documentation.
 	FromAnyState *Model[S, I, O]
-	// SequentialClients says that each client runs one operation at a time. Its operations on a partition then stay in
-	// order even if one is called at the time when another returns. Those with identical times ran in the order of the
-	// history. Equal times of different clients always count as concurrent.
+	// SequentialClients declares that each client runs one operation at a time. A client's operations on a partition
+	// then stay in order even if one is called at the same time as another returns, with ties broken by their order in
+	// the history. Operations from different clients always count as concurrent if their times are equal.
 	SequentialClients bool
 	// Describe formats an operation. If it is nil, the input and output are printed with %v.
 	Describe func(in I, out *O) string

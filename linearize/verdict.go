@@ -7,7 +7,7 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 )
 
-// Result says whether a history is linearizable.
+// Result reports whether a history is linearizable.
 type Result uint8
 
 const (
@@ -51,10 +51,10 @@ type Options struct {
 	// WatchEvents are events that watchers received, in any order. They show what changed in
 	// revisions that appear in no response.
 	WatchEvents []kv.Event
-	// Poll, if not nil, is called from time to time with the steps that the current search has taken. It can
+	// Poll, if not nil, is called periodically with the number of steps that the current search has taken. It can
 	// show progress or enforce a time limit: if it returns false, the check ends undecided.
 	Poll func(steps int64) bool
-	// ClientName, if not nil, returns the name by which reasons and explanations refer to a client.
+	// ClientName, if not nil, returns the name to use for a client in reasons and explanations.
 	ClientName func(client int) string
 }
 
@@ -126,7 +126,7 @@ type Verdict struct {
 	Order []int
 	// Conflict holds, for a violation, the history indices of the operations that Reason refers to.
 	Conflict []int
-	// Reason is one sentence that says why the result is not Linearizable.
+	// Reason explains in one sentence why the result is not Linearizable.
 	Reason string
 	// Err is nil unless the history is malformed, for example if an operation returns before its call.
 	Err error

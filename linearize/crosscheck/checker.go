@@ -219,9 +219,9 @@ func (a *porcupineAdapter[S, I, O]) step(prefix *partialLinearization, state S, 
 	return &partialLinearization{state: next, pending: pending, last: i, length: prefix.length + 1, parent: prefix}
 }
 
-// Check returns porcupine's verdict. Of the options it uses Steps, Poll and ClientName. Every call of
-// the model is a step, whether or not the model accepts the operation. The verdict has an Order
-// unless it is undecided or combines the results of several partitions.
+// Check returns porcupine's verdict, using only the options Steps, Poll, and ClientName. Every call to the model counts
+// as a step, whether or not the model accepts the operation. The verdict includes an Order unless it is undecided or
+// combines the results of several partitions.
 func (c *Checker) Check(opts linearize.Options) linearize.Verdict {
 	v := c.counts
 	if v.Err != nil {

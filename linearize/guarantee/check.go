@@ -23,7 +23,7 @@ const (
 	WatchIsComplete linearize.PropertyName = "WatchIsComplete"
 	// Durability guarantees that every acknowledged write, lease grant, revoke and compaction is in the final log.
 	Durability linearize.PropertyName = "Durability"
-	// Honesty guarantees that a request that failed with a definite error had no effect.
+	// Honesty guarantees that a refused request (one that failed with a definite error) has no effect.
 	Honesty linearize.PropertyName = "Honesty"
 )
 
@@ -38,9 +38,9 @@ type Record struct {
 	ServedBy []Process
 	// Watches are the event streams that clients had open.
 	Watches []Watch
-	// Poll, if not nil, is called from time to time, so that the caller can do other work.
+	// Poll, if not nil, is called periodically so that the caller can do other work.
 	Poll func()
-	// ClientName, if not nil, returns the name by which reasons refer to a client.
+	// ClientName, if not nil, returns the name to use for a client in reasons.
 	ClientName func(client int) string
 }
 

@@ -2,10 +2,10 @@
 // reads at explicit revisions, watches, durability, and definite errors. The guarantees follow etcd's
 // "KV API guarantees".
 //
-// Most of them can't be checked from a history alone: a stale read is allowed, but only if the store really once
-// held that data. So a [Record] also contains the log that the members applied. [Check] replays that log on the
-// sequential specification, which yields the contents and events of every revision, and compares what clients saw
-// with them. A guarantee whose input is missing is reported as not checked, never as holding.
+// Most of them can't be checked from a history alone. For example, a stale read is allowed, but only if the store once
+// held that data. A [Record] therefore also contains the log that the members applied. [Check] replays the log on the
+// sequential specification to get the contents and events of every revision, then compares those with what the clients
+// saw. If a guarantee's input is missing, it is reported as not checked, never as holding.
 //
 // # Incremental checking
 //
@@ -25,12 +25,13 @@
 //	A gets 1                     position 3: valid, because A was called before the put returned
 //	B gets 1                     position 3 is below 4: a stale read
 //
-// The response that a write must get is computed when its entry is applied. A read is compared with the past versions
-// of its keys, and for a read of leases the checker undoes the latest entries and then reapplies them. It keeps only a
-// window of entries, which reaches back to the oldest operation in flight. For older revisions it replays the log on
-// demand, and then keeps them until they are compacted, as a member does. Its memory therefore depends on the size of
-// the store and the number of unfinished or timed-out operations, rather than on the length of the run.
+// A write's expected response is computed when its entry is applied. A read of keys is compared with their past
+// versions, while for a read of leases, the checker undoes the latest entries and then reapplies them.
 //
-// A mismatch shows that the responses contradict the log. It is only a suspected violation, because another order
-// might explain them. If the history fits into memory, kvcheck.Check and [Check] can decide that.
+// The checker keeps only a window of entries reaching back to the oldest operation in flight. When it needs an older
+// revision, it replays the log and keeps the result until it is compacted, as a member would. Its memory use therefore
+// depends on the size of the store and the number of unfinished or timed-out operations, not on the length of the run.
+//
+// A mismatch shows that the responses contradict the log, but since another order might still explain them, it is only
+// a suspected violation. If the history fits in memory, kvcheck.Check and [Check] can settle the question.
 package guarantee

@@ -17,8 +17,8 @@ import (
 // entries and watch batches to it in the order in which they happen. See "Incremental checking" in the package
 // documentation.
 //
-// As long as SuspectedViolation returns "", kvcheck.Check and Check find no violation in the whole history either.
-// After a suspicion, those two full checkers must decide, and the Incremental is of no further use.
+// As long as SuspectedViolation returns "", kvcheck.Check and Check won't find a violation in the whole history either.
+// Once it reports one, stop using the Incremental and let those two full checkers decide.
 type Incremental struct {
 	// Log returns the n-th applied entry, counting from 1. It is called only for reads and watches of revisions that
 	// are no longer in memory.

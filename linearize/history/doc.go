@@ -6,17 +6,17 @@
 //	etcd reports  what etcd's robustness tests record         ReadReport, Read
 //
 // There are two kinds of operations. An [Entry] with a Request belongs to an etcd-like store and is checked by
-// package kvcheck. One with the name of a function is checked against a model from package model.
+// package kvcheck. An Entry with a function name is checked against a model from package model.
 //
-// A malformed file yields an [*Error], which names the line and says what to do. A file without any operation is an
-// error too, so that it can't pass by accident.
+// A malformed file yields an [*Error], which names the line and says what to do. A file with no operations is also an
+// error so that it can't pass by accident.
 //
 // # No field is dropped
 //
-// A reader that overlooks a field can turn a violation into a pass. So a line is parsed into a list of fields, and the
-// only way to read one is to remove it. Whatever remains must be empty or on a short list of harmless fields, such as
-// node. Otherwise, the line is refused or, where files commonly have such extras, File.Assumptions says that the field
-// was ignored. Requests, responses and reports are decoded into structs and emptied in the same way. A name that
+// Overlooking a field could turn a violation into a pass. To prevent that, each line is parsed into a list of fields,
+// and reading a field removes it from the list. Whatever remains must be empty or known to be harmless, such as node.
+// Otherwise, the line is refused or, in formats where extra fields are common, File.Assumptions reports that the field
+// was ignored. Requests, responses, and reports are decoded into structs and emptied in the same way. A name that
 // appears twice in one object is an error.
 //
 // # JSON
@@ -41,7 +41,7 @@
 //
 // Events can use Jepsen's names: process for client, value for result, and time or index for a timestamp. If the
 // timestamps of events contradict the order of their lines, Read follows the timestamps and also returns File.ByLines.
-// Three more types of lines name the model, mark a fault in the picture, and give an entry of the log that the servers
+// Three more line types let you name the model, mark a fault in the diagram, and list a log entry that the servers
 // applied:
 //
 //	{"type":"history","model":"bank"}
@@ -74,19 +74,20 @@
 //
 // # Jepsen's formats
 //
-// EDN has maps with :process, :type, :f, :value and sometimes :key and :error. Log lines have the same, separated by
-// tabs or spaces. Events of the nemesis become bands, which overlap if faults of several kinds do.
+// An EDN history consists of maps with :process, :type, :f, :value, and sometimes :key and :error. Log lines contain
+// the same fields, separated by tabs or spaces. Nemesis events become bands, which overlap if several fault kinds do.
 //
-// Both may be pasted from a terminal: with colors, with prompts before and after them, and with the prefix of Jepsen's
-// logger on each line. A line that may be a damaged operation is an error: skipping it could change the verdict.
+// Both formats can be pasted from a terminal, including colors, surrounding prompts, and the prefix that Jepsen's
+// logger adds to each line. A line that looks like a damaged operation is an error, because skipping it could change
+// the verdict.
 //
-// Values are read as pairs [key value] if a read is called with one, or if
-// Options.Independent is set. As in Knossos, :fail means that an operation had no effect, except in logs of 2014,
-// which contain "jepsen.util - ": there, a :fail of a :cas means that the comparison failed.
+// Values are read as [key value] pairs if a read is called with one or if Options.Independent is set. As in Knossos,
+// :fail means that an operation had no effect. The exception is logs from 2014, recognized by "jepsen.util - ", where a
+// failed :cas means that the comparison failed.
 //
 // # Reports of etcd's robustness tests
 //
 // All clients of a report form one history. After an error, the outcome of a request is unknown. Long values are
-// recorded as hashes, and count as equal if those are. Defragmentations are skipped. Package observed checks the
-// watches.
+// recorded as hashes and count as equal if their hashes match. Defragmentations are skipped. Package observed checks
+// the watches.
 package history

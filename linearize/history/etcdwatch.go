@@ -37,7 +37,7 @@ type WatchResponse struct {
 // WatchEvent is a change that a Watch received.
 type WatchEvent struct {
 	kv.Event
-	// IsCreate says that a put created its key, and Existed that the key was there before. Neither is set for a put in
+	// IsCreate is set if a put created its key, and Existed if the key was already there. Neither is set for a put in
 	// an old report, which doesn't tell them apart.
 	IsCreate, Existed bool
 }

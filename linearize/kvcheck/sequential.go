@@ -15,9 +15,9 @@ type Sequential struct{ store *spec.Store }
 // NewSequential returns a checker for an empty store.
 func NewSequential() Sequential { return Sequential{spec.New(spec.Options{KeepPast: true})} }
 
-// Step returns an error if the store can't have returned response or failure for r, its next request on keys or leases.
-// A lease request that failed is ignored, and an expiry must be passed as a revocation. After an error, the checker
-// must not be used again.
+// Step checks the store's next request on keys or leases, r, and returns an error if the store couldn't have returned
+// response or failure. Failed lease requests are ignored, and an expiry must be passed as a revocation. Don't use the
+// checker again after an error.
 func (s Sequential) Step(r kv.Request, response kv.Response, failure error) error {
 	if spec.IsLeaseRequest(r) {
 		if failure == nil && !s.store.ApplyLease(r, response) {

@@ -7,9 +7,9 @@ import (
 	"github.com/castaway-kv/castaway/linearize/history"
 )
 
-// SplitDrains replaces each answered "drain", with which Jepsen's queue tests end, by a dequeue for each element of its
-// result and a last one that finds the queue empty. A drain isn't atomic, so other clients can get elements in between.
-// It also returns the line of the first drain, and false if there is none.
+// SplitDrains expands the "drain" operations that end Jepsen's queue tests. Each answered drain becomes one dequeue per
+// element of its result, plus a final one that finds the queue empty. A drain isn't atomic, so other clients can take
+// elements in between. SplitDrains also returns the line of the first drain, and false if there is none.
 func SplitDrains(entries []history.Entry) (split []history.Entry, firstLine int, ok bool) {
 	first := slices.IndexFunc(entries, isAnsweredDrain)
 	if first < 0 {

@@ -123,9 +123,9 @@ func hasListAppend(txn any) bool {
 	return false
 }
 
-// SplitKeys returns a copy of entries with each value [key value] split into Key and Value, and true, if they come
-// from Jepsen's independent (multi-key) generators. That is assumed if all values are pairs and at least one is [key
-// nil], as in a read. Otherwise it returns entries and false.
+// SplitKeys detects histories from Jepsen's independent (multi-key) generators, in which all values are [key value]
+// pairs and at least one is [key nil], as in a read. For such a history, it returns true and a copy of entries with
+// each pair split into Key and Value. Otherwise, it returns entries and false.
 func SplitKeys(entries []history.Entry) ([]history.Entry, bool) {
 	marked := false
 	for i := range entries {

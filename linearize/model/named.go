@@ -51,8 +51,8 @@ type Prepared interface {
 	Hints(linearize.Verdict, linearize.Options) []string
 	// Assumptions lists the choices that the model has made in interpreting the history and in reaching the verdict.
 	Assumptions(linearize.Verdict, linearize.Options) linearize.Assumptions
-	// Unconstrained says why the history would be linearizable even if the system were wrong, or returns "". Such a
-	// history shouldn't count as a pass.
+	// Unconstrained detects a history that would be linearizable even if the system were broken, which shouldn't count
+	// as a pass. It returns the reason, or "" for any other history.
 	Unconstrained() string
 
 	// check is like Check, but spends no extra steps on the reason of a violation unless needsReason is set.

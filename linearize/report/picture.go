@@ -1,8 +1,8 @@
 // Package report writes the verdict of a linearizability check as a self-contained HTML page. Use [Model] after
 // [linearize.CheckModel], and [HTML] for any other [linearize.Explanation].
 //
-// The page draws the history, readable up to a thousand operations: one row of bars for each client, the linearization
-// order, contradictions, and faults as bands.
+// The page draws the history with one row of bars per client, marking the linearization order, contradictions, and
+// faults (as shaded bands). It stays readable for up to a thousand operations.
 package report
 
 import (
