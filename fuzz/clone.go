@@ -26,9 +26,9 @@ const (
 // CheckClones checks ClonesAreIndependent on a run of config, up to the time end. It returns a description of the
 // violation and its time, or "". config must be valid, and have no Core, because other cores can't be cloned.
 //
-// It runs config twice, step by step, and compares the hashes. One of the two runs is cloned again and again. Each
-// time, either the clone or the original continues the run. The other one gets additional requests and faults, and
-// runs both before and alongside it, so that any memory that they wrongly share is overwritten.
+// It runs config twice, step by step, and compares the hashes. One of the two runs is cloned repeatedly, and each time
+// either the clone or the original carries on. The other copy receives extra requests and faults, and it runs both
+// before and alongside the first so that it overwrites any memory they wrongly share.
 func CheckClones(config raftsim.Config, end unit.Time) (detail string, at unit.Time) {
 	return checkClones(config, end, math.MaxInt64)
 }
@@ -68,7 +68,7 @@ func checkClones(config raftsim.Config, end unit.Time, maxSteps int64) (detail s
 			return fmt.Sprintf("step %d panics only if the run is cloned: %v", reference.Steps(), p), reference.Now()
 		}
 		if w.Hash() != reference.Hash() || w.Now() != reference.Now() {
-			return fmt.Sprintf("step %d has other events if the run is cloned", reference.Steps()), reference.Now()
+			return fmt.Sprintf("step %d has different events if the run is cloned", reference.Steps()), reference.Now()
 		}
 		if other != nil {
 			_ = tryStep(other)

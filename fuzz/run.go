@@ -86,7 +86,7 @@ type Options struct {
 	Observer Observer
 	// Stop is polled during the run. If it returns true, RunWith returns ErrStopped.
 	Stop func() bool
-	// MaxSteps replaces Case.Config.MaxSteps if that is 0. If the run exceeds it, it is added to the case.
+	// MaxSteps is the limit to use when Case.Config.MaxSteps is 0. If the run exceeds the limit, the case records it.
 	MaxSteps int
 	// OnChecks, if not nil, receives all checks of the finished run, from which the outcome is derived.
 	OnChecks func(check.List)
@@ -249,7 +249,7 @@ func (o *Outcome) checkCastaway(w *raftsim.World, c *Case) *linearize.Property {
 	}
 
 	if b, _ := bugs.Find(c.Bug); b.Violates == Stability && o.Leaders > maxStableElections {
-		return violation(Stability, fmt.Sprintf("%d elections were won, one after the other", o.Leaders))
+		return violation(Stability, fmt.Sprintf("%d elections were won, one after another", o.Leaders))
 	}
 	if c.Clones {
 		maxSteps := cmp.Or(c.MaxCloneSteps, math.MaxInt64)

@@ -7,7 +7,7 @@ import (
 	"github.com/castaway-kv/castaway/internal/english"
 )
 
-// Assumption is a choice that was made while interpreting a history, and that the verdict might depend on.
+// Assumption is a choice made while interpreting a history. The verdict might depend on it.
 type Assumption struct {
 	// Name identifies the kind of assumption for programs, such as "ignored-field". Unlike Text, it never changes.
 	Name string `json:"name"`
@@ -43,7 +43,7 @@ func formatUnchecked(unchecked []Property) (sentences []string) {
 		if names[p.Reason] == nil {
 			reasons = append(reasons, p.Reason)
 		}
-		names[p.Reason] = append(names[p.Reason], string(p.Name))
+		names[p.Reason] = append(names[p.Reason], p.Name.Describe())
 	}
 
 	for _, reason := range reasons {

@@ -138,7 +138,7 @@ func (mc *modelChecker[S, I, O]) sweepPartition(opIndices []int, feasible func(S
 // rationales holds, for each algorithm of CheckModel, the text that tells the user why it was used.
 var rationales = [...]string{
 	Sweep:        "the responses do not show the order of the writes",
-	Solver:       "it applies to these operations, and need not try every order",
+	Solver:       "it can handle these operations without trying every order",
 	UniqueValues: "many operations are concurrent, and the values that matter show which operation wrote them",
 	DepthFirst:   "many operations are concurrent",
 }
@@ -208,7 +208,7 @@ func (mc *modelChecker[S, I, O]) searchSegments(v *Verdict, unfinished []*segmen
 				return
 			case mc.budget.Exhausted:
 				v.Reason = fmt.Sprintf("after %d steps, %d of %d operations were in order: "+
-					"give more steps or time, or check a shorter history",
+					"allow more steps or time, or check a shorter history",
 					mc.budget.Steps, s.deepest.order.length(), seg.partitionSize)
 				return
 			case s.isOutOfMemory():

@@ -6,15 +6,15 @@ import (
 	"github.com/castaway-kv/castaway/internal/english"
 )
 
-// Coverage counts the operations that a check of linearizability has examined, and those that it has left out. All of
-// Castaway's verdicts use its sentences, so that none of them claims more than was checked.
+// Coverage counts the operations that a linearizability check examined and the ones it left out. Every verdict is
+// worded with its methods so that none claims more than was actually checked.
 type Coverage struct {
-	// Operations counts the checked operations, and Unknown those among them that got no response.
+	// Operations counts the checked operations. Unknown is how many of them got no response.
 	Operations, Unknown int
 	// Refused counts the requests that were left out because they had no effect.
 	Refused int
-	// Serializable counts the reads that were left out because etcd allows them to be stale, and Stale those among them
-	// that are known to have missed a write.
+	// Serializable counts the reads that were left out because etcd allows them to be stale. Stale is how many of them
+	// are known to have missed a write.
 	Serializable, Stale int
 	// Unmodeled counts the requests that were left out because they concern neither keys nor leases.
 	Unmodeled int
@@ -37,8 +37,8 @@ func (c *Coverage) Add(other Coverage) {
 	c.Unmodeled += other.Unmodeled
 }
 
-// IsEmpty reports whether no checked operation had a response. Any such history is linearizable, so that proves
-// nothing.
+// IsEmpty reports whether no checked operation had a response. Such a history is always linearizable, so
+// passing the check proves nothing.
 func (c Coverage) IsEmpty() bool { return c.Operations == c.Unknown }
 
 // NothingToCheck says why there is no verdict on a history whose Coverage is empty.
@@ -60,7 +60,7 @@ func (c Coverage) LeftOut() string {
 		kinds = append(kinds, english.Count(c.Refused, "refused request"))
 	}
 	if c.Unmodeled > 0 {
-		kinds = append(kinds, english.Count(c.Unmodeled, "request")+" on neither keys nor leases")
+		kinds = append(kinds, english.Count(c.Unmodeled, "request")+" unrelated to keys or leases")
 	}
 	if c.Serializable > 0 {
 		kinds = append(kinds, english.Count(c.Serializable, "serializable read")+" (--consistency=s)")
@@ -79,7 +79,7 @@ func (c Coverage) LeftOut() string {
 	return text + "."
 }
 
-const whyStaleIsAllowed = "such a read sees only one member's copy, and need not be linearizable"
+const whyStaleIsAllowed = "such a read sees only one member's copy and doesn't have to be linearizable"
 
 // formatStaleSubject returns the beginning of a sentence about the stale reads, such as "2 of the reads were".
 func (c Coverage) formatStaleSubject() string {
@@ -89,8 +89,8 @@ func (c Coverage) formatStaleSubject() string {
 	return fmt.Sprintf("%d of those reads %s", c.Stale, english.Plural(c.Stale, "was", "were"))
 }
 
-// Summarize returns the line of a check that has found no violation. That is a pass only if there was something to
-// check. remark is appended to the number of operations, for example to say who has checked them.
+// Summarize returns the result and summary line for a check that found no violation. The result is a pass only if there
+// was something to check. remark is appended to the number of operations, for example to name the checker.
 func (c Coverage) Summarize(remark string) (PropertyResult, string) {
 	if c.IsEmpty() {
 		return NotChecked, c.Qualify("linearizability was not tested, because " + NothingToCheck)
@@ -98,7 +98,7 @@ func (c Coverage) Summarize(remark string) (PropertyResult, string) {
 	return Holds, c.Qualify("linearizable: " + c.Checked() + remark)
 }
 
-// Qualify returns claim, a sentence without its full stop, followed by what was left out, if anything.
+// Qualify returns claim, a sentence without its period, followed by what was left out, if anything.
 func (c Coverage) Qualify(claim string) string {
 	if leftOut := c.LeftOut(); leftOut != "" {
 		return claim + ". " + leftOut

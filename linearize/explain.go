@@ -48,7 +48,7 @@ type Explanation struct {
 	ValuesOnly bool `json:"values_only,omitempty"`
 	// Guarantees holds the results for etcd's other guarantees, such as durability, if they were checked.
 	Guarantees []Property `json:"guarantees,omitempty"`
-	// Unchecked lists the guarantees that had something to check but weren't checked. Each reason can follow "because".
+	// Unchecked lists the guarantees that were relevant but couldn't be checked. Each reason can follow "because".
 	Unchecked []Property `json:"unchecked,omitempty"`
 	// Assumptions lists the choices that were made in interpreting the history.
 	Assumptions Assumptions `json:"assumptions,omitempty"`
@@ -65,7 +65,7 @@ type CoreOperation struct {
 	Outcome Outcome `json:"-"`
 	// Description shows the request and its response.
 	Description string `json:"description"`
-	// Times, if set, shows the period as a history file writes it, because Call and Return are only its ranks.
+	// Times, if set, holds the timestamps as written in the history file, in which case Call and Return are only ranks.
 	Times string `json:"times,omitempty"`
 }
 
@@ -110,7 +110,7 @@ func (e Explanation) Headline() string {
 	}
 	// Only a violation of linearizability has a rule.
 	if p := FirstViolated(e.Guarantees); p != nil && e.Rule == "" {
-		return "violates " + string(p.Name)
+		return "violates " + p.Name.Describe()
 	}
 	return Violation.Describe()
 }
@@ -139,7 +139,7 @@ func (e Explanation) String() string {
 
 // Section is a list of operations that an explanation shows.
 type Section struct {
-	// Heading is a sentence without its full stop.
+	// Heading is a sentence without its period.
 	Heading    string
 	Operations []CoreOperation
 }
@@ -154,7 +154,7 @@ func (e Explanation) Sections() []Section {
 	reads := english.Plural(len(staleReads), "This serializable read was", "These serializable reads were")
 	sections := []Section{
 		{e.coreHeading(), e.Core},
-		{"What was read can have come from " + writes, e.Timeouts},
+		{"The data that was read could have come from " + writes, e.Timeouts},
 		{reads + " stale", staleReads},
 	}
 	return slices.DeleteFunc(sections, func(s Section) bool { return len(s.Operations) == 0 })
@@ -204,7 +204,7 @@ func (e Explanation) Notes() (notes []string) {
 	return append(notes, formatUnchecked(e.Unchecked)...)
 }
 
-// FormatMethod returns the sentences that say how the checker has reached the result, or "" if it has not run.
+// FormatMethod returns sentences describing how the checker reached the result, or "" if it didn't run.
 func (e Explanation) FormatMethod() string {
 	if e.Algorithm == NoAlgorithm.String() {
 		return ""

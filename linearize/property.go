@@ -12,6 +12,15 @@ type PropertyName string
 // PropertyLinearizability is the name under which the result of a linearizability check is reported.
 const PropertyLinearizability PropertyName = "Linearizability"
 
+// Describe returns the name as it appears in a sentence. Since "Honesty" means nothing to a newcomer, its definition
+// is used instead.
+func (n PropertyName) Describe() string {
+	if n == "Honesty" { // guarantee.Honesty, which can't be imported here
+		return "“a refused request has no effect”"
+	}
+	return string(n)
+}
+
 // PropertyResult says whether a property holds.
 type PropertyResult uint8
 
@@ -68,7 +77,7 @@ func (r PropertyResult) MarshalText() ([]byte, error) { return []byte(r.String()
 
 // String returns the property on one line.
 func (p Property) String() string {
-	desc := fmt.Sprintf("%s: %v (%d checked)", p.Name, p.Result, p.Checked)
+	desc := fmt.Sprintf("%s: %v (%d checked)", p.Name.Describe(), p.Result, p.Checked)
 	if p.Reason != "" {
 		desc += ": " + p.Reason
 	}

@@ -11,12 +11,12 @@ import (
 )
 
 // errNoOutcome is returned when an operation's Outcome is zero or out of range.
-var errNoOutcome = errors.New("it has no outcome: set Outcome to Completed, Refused or Unknown")
+var errNoOutcome = errors.New("it has no outcome: set Outcome to Completed, Refused, or Unknown")
 
-// Validate returns an error that names the first malformed operation: one that returns before its call, whose outcome
-// contradicts its response, whose response belongs to another kind of request, or that overlaps another operation of
-// the same client. It also rejects requests that the specification does not cover. A nil error says nothing about
-// linearizability.
+// Validate returns an error that names the first malformed operation. An operation is malformed if it returns before
+// its call, its outcome contradicts its response, its response belongs to another kind of request, or it overlaps
+// another operation from the same client. Validate also rejects requests that the specification doesn't cover. A nil
+// error says nothing about linearizability.
 func (h History) Validate() error { return h.validate(false) }
 
 // ValidateValues returns an error if an operation in h is malformed, or can't be checked without revisions.

@@ -120,7 +120,7 @@ func (w *World) checkResponse(a attempt, err error) {
 		member := c.pending[i].member
 		op := w.record.Op(a.opIndex())
 		w.violate("Responsiveness", []raft.ID{member},
-			"there was no fault, and %s still leads, but %s refuses the request of client %s: %v",
+			"there was no fault, and %s still leads, but %s refuses client %s's request: %v",
 			raft.Name(w.Leader()), raft.Name(member), op.Name, err)
 	}
 
@@ -170,6 +170,6 @@ func (w *World) checkResponses() {
 // formatPending describes the unanswered request p for a violation message.
 func (w *World) formatPending(p pendingRequest) string {
 	op := w.record.Op(p.attempt.opIndex())
-	return fmt.Sprintf("%s has not responded to the request of client %s at %v: %v",
+	return fmt.Sprintf("%s has not responded to client %s's request at %v: %v",
 		raft.Name(p.member), op.Name, op.Called, op.Request)
 }

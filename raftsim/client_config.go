@@ -86,7 +86,7 @@ func (c *Config) validateClients() error {
 	}
 
 	if active > MaxClients {
-		return fmt.Errorf("clients: %d with a workload or a watch are more than %d", active, MaxClients)
+		return fmt.Errorf("clients: %d have a workload or a watch, but the limit is %d", active, MaxClients)
 	}
 	return nil
 }

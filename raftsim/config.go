@@ -233,7 +233,7 @@ func (c *Config) Validate() error {
 		return fmt.Errorf("corrupt-check-time: %d ns is not between 0 and 1 h", c.CorruptCheckTime)
 	}
 	if c.Quota < 0 || c.StepBudget < 0 {
-		return fmt.Errorf("quota %d, step-budget %d: neither may be less than 0", c.Quota, c.StepBudget)
+		return fmt.Errorf("quota %d, step-budget %d: neither may be negative", c.Quota, c.StepBudget)
 	}
 
 	for _, s := range []struct {

@@ -101,7 +101,7 @@ func (w *World) followersTable() trace.Table {
 	t := trace.Table{
 		Title:  "What the leader knows about its followers",
 		Header: []string{"leader", "follower", "next", "match", "in flight", "mode"},
-		Legend: "The leader sends entries from the next index on, and knows that the logs agree up to the match index.",
+		Legend: "The leader sends entries from the next index on and knows that the logs agree up to the match index.",
 	}
 	for _, id := range w.MemberIDs() {
 		r := w.Replica(id)
@@ -120,7 +120,7 @@ func (w *World) followersTable() trace.Table {
 
 // startErrorsTable says why members can't start.
 func (w *World) startErrorsTable() trace.Table {
-	t := trace.Table{Title: "Who can't start, and why"}
+	t := trace.Table{Title: "Members that can't start"}
 	for _, id := range w.MemberIDs() {
 		h := w.host(id)
 		err := h.fatalErr

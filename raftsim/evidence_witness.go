@@ -113,7 +113,7 @@ func (w *World) earlierLogTable(v *trace.Violation, log *earlierLog) trace.Table
 	}
 
 	t := trace.Table{
-		Title: "The earlier log, and the present one", Header: []string{"index", "log", "term", "contents"},
+		Title: "The earlier log and the current one", Header: []string{"index", "log", "term", "contents"},
 	}
 	addRow := func(i raft.Index, owner string, e raft.Entry) {
 		if e.Term > 0 {

@@ -151,13 +151,13 @@ func (w *World) describeDisruptor(id raft.ID, majority []raft.ID) string {
 	isFaultyLeader := id == tenure.leader && !tenure.hasQuorum && safety.IsQuorum(tenure.connected, tenure.config)
 	switch {
 	case isFaultyLeader:
-		return name + " leads in spite of its faults, and Raft does not replace a leader for being slow"
+		return name + " leads despite its faults, and Raft does not replace a leader for being slow"
 	case !w.isMember(id):
 		if !options.Stickiness {
-			return name + " still runs although it is no member, and can force elections without stickiness (§6)"
+			return name + " is no longer a member but still runs, so it can force elections without stickiness (§6)"
 		}
 	case !options.PreVote || !options.CheckQuorum || !options.Stickiness:
-		return name + " has faults but reaches the majority, which needs pre-vote, check-quorum and stickiness"
+		return name + " has faults but reaches the majority, so recovery needs pre-vote, check-quorum, and stickiness"
 	}
 	return ""
 }

@@ -61,7 +61,7 @@ func (w *World) observeBottlenecks() {
 		case w.hasLoweredLimits() || c.Options.StopAndWait || c.Batch < defaultBatch:
 			s.overload = "the settings limit what the leader sends"
 		case w.host(id).stalled && len(w.operator.changes) > 0: // the operator waits for a responsive leader
-			s.overload = "the disk of " + raft.Name(id) + " keeps it busy"
+			s.overload = raft.Name(id) + " is busy waiting for its disk"
 		}
 	}
 }

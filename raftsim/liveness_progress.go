@@ -81,7 +81,7 @@ func (w *World) observeProgress() (waiting []string) {
 	s := &w.settle
 	t := &w.settle.tenure
 	if s.deposed > maxDeposed {
-		waiting = append(waiting, fmt.Sprintf("%d working leaders were deposed, one after the other", s.deposed))
+		waiting = append(waiting, fmt.Sprintf("%d working leaders were deposed in a row", s.deposed))
 	}
 	if t.leader == 0 {
 		return append(waiting, "there is no leader")
@@ -286,7 +286,7 @@ func (w *World) describePendingChange() string {
 	switch {
 	// A removed leader must step down, but only after it has committed an entry of its own term.
 	case !w.safety.Config().IsVoter(t.leader) && w.safety.CommitTerm() >= t.term:
-		return raft.Name(t.leader) + " leads and is no voter any more"
+		return raft.Name(t.leader) + " still leads but is no longer a voter"
 	case slices.ContainsFunc(w.MemberIDs(), hasFault): // a change may have to wait for that member
 	case len(w.operator.changes) > 0:
 		return fmt.Sprintf("the change `%v` waits %s", w.operator.changes[0], w.describeObstacles(w.changeObstacles()))

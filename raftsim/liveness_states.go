@@ -120,10 +120,10 @@ func (w *World) describeCaveats(c *stateComparison) (list []string) {
 		return slices.ContainsFunc(alarms, func(a kv.MemberAlarm) bool { return a.Alarm == alarm })
 	}
 	if isRaised(kv.NoSpace) {
-		list = append(list, "the alarm NOSPACE refuses puts")
+		list = append(list, "the NOSPACE alarm is blocking puts")
 	}
 	if isRaised(kv.Corrupt) {
-		list = append(list, "the alarm CORRUPT refuses writes")
+		list = append(list, "the CORRUPT alarm is blocking writes")
 	}
 
 	for _, id := range c.corrupted {

@@ -56,9 +56,9 @@ func TestRemovedMemberStops(t *testing.T) {
 	lines := traceUntil(w, 20*unit.Second)
 	requireSentences(t, lines,
 		"you: get k --consistency=s → (none) (stale)",
-		"S3 learns from S1 that it was removed from the cluster: it stops permanently",
+		"S3 learns from S1 that it was removed from the cluster and stops permanently",
 		"v: the watch ends: the connection to S3 broke",
-		"you: get k --consistency=s → refused by S3, it did not happen: connection refused",
+		"you: get k --consistency=s → refused by S3, so it had no effect: connection refused",
 		"skipped: restart S3: a removed member can't rejoin: add one with a new number",
 	)
 
@@ -80,7 +80,7 @@ func TestRemovedWhileDown(t *testing.T) {
 			action.Scheduled{At: 3 * unit.Second, Action: action.Reconfigure{Remove: []action.Target{4}}},
 			action.Scheduled{At: 4 * unit.Second, Action: action.Restart{Member: 4}},
 		)), 5*unit.Second)
-		requireSentences(t, lines, "S4 learns from S1 that it was removed from the cluster: it stops permanently")
+		requireSentences(t, lines, "S4 learns from S1 that it was removed from the cluster and stops permanently")
 	}
 }
 

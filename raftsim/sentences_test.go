@@ -66,8 +66,8 @@ var claims = []struct {
 	{"@ is up", func(s statement) bool { return s.member().Up }},
 	{"@ (is|are) paused", func(s statement) bool { return s.member().Paused }},
 	{"@ is not paused", func(s statement) bool { return !s.member().Paused }},
-	{"@ (is|are|waits for a) stalled", func(s statement) bool { return s.isStalled(s.member()) }},
-	{"the leader waits for a stalled", func(s statement) bool { return s.isStalled(s.leader()) }},
+	{"@ (is|are|is waiting for a) stalled", func(s statement) bool { return s.isStalled(s.member()) }},
+	{"the leader is waiting for a stalled", func(s statement) bool { return s.isStalled(s.leader()) }},
 	{"@ can never start again", statement.staysDown},
 	{"^@ .* stops permanently", statement.staysDown},
 	{"@[^:]*: a removed member", func(s statement) bool { return s.member().Removed }},
@@ -85,7 +85,7 @@ var claims = []struct {
 	}},
 	{"@ has not applied any entry", func(s statement) bool { return s.member().Applied == 0 }},
 	{"@ belongs to another cluster", func(s statement) bool { return s.IsAbandoned(s.id) }},
-	{"no copy of the disk of @", func(s statement) bool { return !s.Storage(s.id).HasCopy() }},
+	{"no copy of @'s disk", func(s statement) bool { return !s.Storage(s.id).HasCopy() }},
 
 	{"@ is already the leader", func(s statement) bool { return s.member().Role == raft.Leader }},
 	{"@ is a learner", func(s statement) bool { return slices.Contains(s.leader().Members.Learners, s.id) }},
@@ -122,7 +122,7 @@ var claims = []struct {
 			return e.Kind == trace.MembersChanged && len(added) > 0 && e.Members.IsVoter(raft.ID(added[0]))
 		})
 	}},
-	{"the disk of @ stalls", func(s statement) bool {
+	{"@'s disk stalls", func(s statement) bool {
 		for _, e := range future(s.World) {
 			if e.Member == s.id && (e.Kind == trace.DiskSynced || e.Kind == trace.MessageSent) {
 				return e.Kind == trace.DiskSynced

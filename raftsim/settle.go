@@ -230,7 +230,7 @@ func (w *World) recordRequirementsMet(comparison *stateComparison, isOver, isSta
 func (w *World) recordRelapse(unmet string) {
 	s := &w.settle
 	if s.tenure.start == w.now {
-		unmet = "its leader, term or configuration changed"
+		unmet = "its leader, term, or configuration changed"
 	}
 	if s.result != nil {
 		w.emit(trace.Event{Kind: trace.SettleWithdrawn, Reason: unmet})

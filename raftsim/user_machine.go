@@ -88,7 +88,7 @@ func (w *World) checkUserState(index raft.Index, members [2]raft.ID, states [2]*
 	if x, y := states[0].User().Save(), states[1].User().Save(); x != y {
 		x, y = statediff.Excerpts(x, y)
 		w.violate("StateMachineSafety", members[:],
-			"after index %d of the log, the state machine of %s saves %s, that of %s %s",
+			"after index %d of the log, the state machine of %s saves %s, but %s's saves %s",
 			index, raft.Name(members[0]), x, raft.Name(members[1]), y)
 	}
 }
@@ -102,7 +102,7 @@ func (w *World) describeSnapshotMismatch(h *host, s *raft.Snapshot) string {
 		for _, name := range x.storage.SnapshotsAt(s.Last.Index) {
 			if other, ok := w.userStateInSnapshot(x, name); ok && other != mine {
 				mine, other = statediff.Excerpts(mine, other)
-				return fmt.Sprintf(": its state machine saves %s, that of %s %s", mine, raft.Name(x.id), other)
+				return fmt.Sprintf(": its state machine saves %s, but %s's saves %s", mine, raft.Name(x.id), other)
 			}
 		}
 	}

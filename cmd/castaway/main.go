@@ -32,7 +32,7 @@ func newRootCommand() *cobra.Command {
 	root := &cobra.Command{
 		Use:   "castaway",
 		Short: "A laboratory for replicated key-value stores with etcd's semantics",
-		Long: `Castaway is a key-value store with etcd's API, and a simulator for clusters of it.
+		Long: `Castaway is a key-value store with etcd's API, plus a cluster simulator.
 
 ` + firstSteps(),
 		Args: cli.ArgCount(0, 0),
@@ -63,7 +63,7 @@ func firstSteps() string {
 	if !play.HasPlayground() {
 		first = ""
 	}
-	return first + `  castaway run cas-counter   simulate a cluster with faults, and check it
+	return first + `  castaway run cas-counter   simulate and check a cluster with faults
   castaway serve             replace a single etcd server`
 }
 
@@ -73,12 +73,12 @@ Paths such as docs/ in the help refer to Castaway's repository.
 
 Exit status, unless the command says otherwise:
   0    PASS, or success
-  1    FAIL, or the command could not do its work (a port in use, say)
+  1    FAIL, or the command couldn't do its work (a port is in use, for example)
   2    invalid input
   3    NO VERDICT, for example because a check reached its limit
   4    Castaway has a bug
-  130  an interrupt (Ctrl-C) ended the command
-  143  SIGTERM ended the command
+  130  interrupted by Ctrl-C
+  143  stopped by SIGTERM
 `
 
 // helpGroups are the sections of castaway --help.

@@ -13,9 +13,9 @@ import (
 // term. A leader with an empty log sends TimeoutNow to a member that has never heard of it. And a disk may lose a
 // member's term if a quorum of the others has reached that term, although never the member's vote for itself.
 const (
-	oneLeader    = "Only the leader of a term sends these, not to itself, and a term has one leader."
-	sentToLeader = "These are sent to the member that has won their term. It has saved that term with its own vote, " +
-		"so it never returns to an earlier term, and campaigns only in later ones."
+	oneLeader    = "Only a term's leader sends these, never to itself, and each term has at most one leader."
+	sentToLeader = "These go to the member that won their term. Because it saved that term along with its own vote, " +
+		"it never returns to an earlier term and campaigns only in later ones."
 	sentToFollower = "This responds to a request of the same term, so the receiver's disk must have lost that term. " +
 		"The fault model allows that only if a quorum has reached the term, and then nobody wins an earlier one."
 	invalidScenario = "A scenario that names an unknown client is rejected before it runs."

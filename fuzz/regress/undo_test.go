@@ -60,12 +60,12 @@ var undos = map[string]undo{
 	// The replica.
 	"corrupt-follower-ahead": failsWith("Liveness: .* has a different state",
 		replace("replica/corruption.go", "kv.Revision(revision) > r.Store().Revision()", never)),
-	"forced-with-own-removal": failsWith("Liveness: S1 stops as if it was removed",
+	"forced-with-own-removal": failsWith("Liveness: S1 stops as if it were removed",
 		replace("replica/change.go", "!r.node.Members().IsMember(r.id)", "(OLD || INJECTED)")),
 	"snapshot-flipped-at-the-leader": failsWith("expect count snapshot-installed",
 		replace("replica/replica.go", "case SnapshotUnreadable:\n\t\tr.snapshotRequested = true",
 			"case SnapshotUnreadable: if !INJECTED { r.snapshotRequested = true }")),
-	"unreadable-snapshot-then-removed": failsWith("Liveness: S5 stops as if it was removed",
+	"unreadable-snapshot-then-removed": failsWith("Liveness: S5 stops as if it were removed",
 		replace("replica/open.go", "r.members = r.config.Members",
 			"if INJECTED { empty.Snapshot.Members = r.node.Members() } else { OLD }")),
 

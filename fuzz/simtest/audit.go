@@ -103,7 +103,7 @@ func (a *auditor) checkAlone(script []step) (finding, detail string) {
 		if x.results[i] != x.returned[i] {
 			before, after := statediff.Excerpts(x.results[i], x.returned[i])
 			return "a returned string changes", fmt.Sprintf("%v returned %s, which later calls turned into %s.\n"+
-				"Usual cause: unsafe.String of a buffer that is used again.", s, before, after)
+				"Usual cause: unsafe.String of a buffer that is reused.", s, before, after)
 		}
 	}
 	return "", ""

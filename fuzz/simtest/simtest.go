@@ -1,9 +1,9 @@
 // Package simtest tests a replicated state machine or a client workload on a simulated Raft cluster, under random
 // faults. To test a program that uses etcd's client, use [github.com/castaway-kv/castaway/etcdtest] instead.
 //
-// Start with [Run], which simulates the cluster once for each of 100 seeds. A seed is a number that determines all
-// faults and delays of one run. If a seed fails, Run shrinks the run: it removes what the failure does not depend on.
-// It then prints the remaining actions, the last events, and the command that repeats the seed.
+// Start with [Run], which simulates the cluster 100 times with different seeds. A seed is a number that determines all
+// of a run's faults and delays. When a run fails, Run shrinks it by removing everything the failure doesn't depend on,
+// then prints the remaining actions, the last events, and a command that reproduces it.
 //
 //	func TestCounter(t *testing.T) {
 //		simtest.Run(t, func(seed uint64) raftsim.Config {
@@ -16,7 +16,7 @@
 //		})
 //	}
 //
-// [The guide] continues with state machines and workloads of your own.
+// [The guide] shows how to test your own state machines and workloads.
 //
 // [The guide]: https://github.com/castaway-kv/castaway/blob/main/docs/test/state-machines.md
 package simtest
@@ -52,35 +52,35 @@ type Option func(*runner)
 // [Many machines]: https://github.com/castaway-kv/castaway/blob/main/docs/test/many-machines.md
 func Seeds(n int) Option { return func(r *runner) { r.seeds = n } }
 
-// Check adds an assertion of your own. [Run] calls check at the end of each run, and the seed fails if check returns an
-// error. The report uses the function's name as the name of the violated property, so prefer a named function.
+// Check adds your own assertion. [Run] calls check at the end of each run, and the run fails if it returns an error.
+// The report uses the function's name as the name of the violated property, so prefer a named function.
 func Check(check func(*raftsim.World) error) Option {
 	return func(r *runner) { r.checks = append(r.checks, check) }
 }
 
-// Run calls config for each seed, and simulates the resulting cluster under faults. The seeds run as parallel subtests,
-// and Run waits for all of them. Run calls config several times per seed, from several goroutines, so config must
+// Run calls config for each seed and simulates the resulting cluster under faults. The runs are parallel subtests, and
+// Run waits for all of them. Because it calls config several times per seed, from several goroutines, config must
 // create new workloads and a new state machine each time.
 //
-// A seed fails in these cases:
-//   - The cluster violates a safety property of Raft, or does not recover from the faults.
+// A run fails in these cases:
+//   - The cluster violates one of Raft's safety properties or doesn't recover from the faults.
 //   - The clients' history is not linearizable: a single copy of the data could not have given those responses.
 //   - A function passed to [Check] returns an error.
-//   - Two runs of the same seed differ.
+//   - Two runs with the same seed differ.
 //
-// Run also fails if no seed tested anything, or if a fault of Config.Schedule happened in none of the seeds. A seed
+// The test also fails if no run tested anything, or if a fault in Config.Schedule never happened in any run. A run
 // tests nothing if it has neither a Check nor a request with a response, or if it fails only because of a fault that
 // Raft is not designed to survive.
 //
 // # Faults
 //
 // If Config.Schedule is empty, Run injects random faults of all kinds for five seconds of virtual time. Then the
-// cluster must recover. In some seeds, it must first do so while a minority of the members is still faulty.
+// cluster must recover. In some runs, it must first do so while a minority of the members is still faulty.
 //
 // If you set Config.Schedule, end your faults with an action.Settle. Otherwise, Run ends them one second after the last
 // action. The workloads stop about a second later, unless you set Settle.DrainAfter.
 //
-// If Config.Network.Reorder is 0, three of four seeds reorder all messages.
+// If Config.Network.Reorder is 0, three out of four runs reorder all messages.
 //
 // To exercise snapshots, Run gives Config.Snapshots.Every and Keep small values that vary by seed, unless you have
 // changed them from those of [raftsim.DefaultConfig].
@@ -88,13 +88,13 @@ func Check(check func(*raftsim.World) error) Option {
 // # State machines
 //
 // If Config.Machine is set, Run also replays the requests of each run on the state machine alone. The results must not
-// depend on the clock, or on calls of Query, Save, Clone and Restore. The test fails if one of the machine's methods
-// was never called. Query is an exception: if no client sends a query, Run only prints a warning.
+// depend on the clock or on calls to Query, Save, Clone, and Restore. The test fails if one of the machine's methods
+// was never called, except that Run only prints a warning if no client sends a query.
 //
-// With a Config.Machine, some seeds also have a phase before the random faults, in which commands take effect long
+// With a Config.Machine, some runs also have a phase before the random faults in which commands take effect long
 // after their clients have timed out.
 //
-// To vary the clock, each seed starts a child process, which executes your test up to this call of Run. If you call Run
+// To vary the clock, each run starts a child process that executes your test up to this call to Run. If you call Run
 // in a loop, give each call its own subtest.
 func Run(t *testing.T, config func(seed uint64) raftsim.Config, options ...Option) {
 	t.Helper()
@@ -245,7 +245,8 @@ func (r *runner) testCluster(t *testing.T, seed uint64, first *raftsim.World, me
 		}
 
 		f := explainFailure(&c, o)
-		_, _ = fmt.Fprintln(t.Output(), indent(fmt.Sprintf("%v\nReport: %s", f, gotest.SaveReport(t, ".html", f.html))))
+		report := gotest.SaveReport(t, ".html", f.html)
+		_, _ = fmt.Fprintln(t.Output(), indent(fmt.Sprintf("%v\nHTML report: %s", f, report)))
 	}
 	return nil
 }
@@ -296,7 +297,7 @@ func (r *runner) addCalls(p *probe) {
 
 // fail fails t with message, and prints the command that reruns the test with only this seed.
 func (r *runner) fail(t *testing.T, seed uint64, message string) {
-	message += "\nTo repeat it: " + gotest.Command(r.testName, gotest.SeedFlag(seed))
+	message += "\nTo reproduce: " + gotest.Command(r.testName, gotest.SeedFlag(seed))
 	_, _ = fmt.Fprintf(t.Output(), "%s: seed %d: %s\n", r.callSite, seed, strings.TrimSpace(indent(message)))
 	t.Fail()
 }
@@ -365,7 +366,7 @@ func (r *runner) reportPass(t *testing.T, seeds string) {
 	t.Helper()
 	const warning = "simtest: warning: Not checked: "
 	if !r.hasSettled.Load() {
-		gotest.Announce(t, warning+"liveness, because no seed met its conditions; see docs/reference/faults.md.")
+		gotest.Announce(t, warning+"liveness, because no run met its conditions; see docs/reference/faults.md.")
 	}
 	if len(r.calls) == 0 {
 		t.Logf("simtest: %s passed.", seeds)
@@ -383,7 +384,7 @@ func (r *runner) reportPass(t *testing.T, seeds string) {
 	calls := "Calls: " + strings.Join(counts, ", ") + "."
 	if len(missed) > 0 {
 		t.Errorf("simtest: no pass, because %s never ran in %s. %s\n"+
-			"Let a workload send kv.CommandRequest, also without Query: true, while the cluster can respond.",
+			"Have a workload send kv.CommandRequests, some without Query: true, while the cluster can respond.",
 			english.List(missed), seeds, calls)
 		return
 	}

@@ -157,7 +157,7 @@ func TestFindings(t *testing.T) {
 	for bug, sentence := range map[string]string{
 		"repeated": `seed \d+: vote "(ann|bob) \d+" returned \d+ \(countedOnce\)`,
 		"panic": `seed \d+: the state machine of S\d panics: third vote \(StateMachineSafety\)\s+Apply\("\w+ 3"\) panics: third vote\s+` +
-			`\S+simtest_test.go:\d+: simtest.\(\*ballot\).Apply\s+To repeat it(?s:.*)smallest`,
+			`\S+simtest_test.go:\d+: simtest.\(\*ballot\).Apply\s+To reproduce(?s:.*)smallest`,
 	} {
 		out, temp := runInjected(t, bug, "^TestInjected$")
 		t.Log(out)
@@ -168,7 +168,7 @@ func TestFindings(t *testing.T) {
 			t.Errorf("%s: %d actions are left", bug, n)
 		}
 
-		page, err := os.ReadFile(between(out, "Report: ", "\n"))
+		page, err := os.ReadFile(between(out, "HTML report: ", "\n"))
 		if err != nil || !strings.Contains(string(page), "Steps to reproduce") {
 			t.Errorf("%s: the report is missing: %v", bug, err)
 		}
@@ -245,12 +245,12 @@ func TestMessages(t *testing.T) {
 		{"TestMisused", "no command", `Apply never ran in 1 seed. Calls: Apply 0, Query [1-9]`},
 		{"TestMisused", "lost query", `Query never ran`},
 		{"TestQueueVariant", "nanoseconds", clockFinding},
-		{"TestQueueVariant", "nil clone", `seed 0: Clone\(\) returns nil\s+To repeat`},
+		{"TestQueueVariant", "nil clone", `seed 0: Clone\(\) returns nil\s+To reproduce`},
 		{"TestQueueVariant", "late nil clone", `second: Clone\(\) returns nil\n`},
 		{"TestQueueVariant", "Clone panics", `seed 0: Clone\(\) panics: no copy\s+\S+audit_test.go:\d+: `},
-		{"TestQueueVariant", "Goexit", `Apply\("\w+ 1"\) calls runtime.Goexit.*\s+\S+audit_test.go:.*\s+To repeat`},
+		{"TestQueueVariant", "Goexit", `Apply\("\w+ 1"\) calls runtime.Goexit.*\s+\S+audit_test.go:.*\s+To reproduce`},
 		{"TestQueueVariant", "late Goexit", `simulated clock.*\s+Apply\("\w+ 1"\) calls runtime.Goexit`},
-		{"TestMisused", "fatal check", `your code calls runtime.Goexit(?s:.*)simtest_test.go:.*\s+To repeat`},
+		{"TestMisused", "fatal check", `your code calls runtime.Goexit(?s:.*)simtest_test.go:.*\s+To reproduce`},
 		{"TestMisused", "event", `did you mean "becomes-leader"`},
 	} {
 		if out, _ := runInjected(t, test.bug, "^"+test.name+"$"); !regexp.MustCompile(test.want).MatchString(out) {
@@ -298,7 +298,7 @@ func TestArtifacts(t *testing.T) {
 	if !regexp.MustCompile(`seed \d+: countedOnce: already reported`).MatchString(out) {
 		t.Errorf("no duplicate is reported by its property alone:\n%s", out)
 	}
-	if page := between(out, "Report: ", "\n"); !strings.HasPrefix(page, dir) {
+	if page := between(out, "HTML report: ", "\n"); !strings.HasPrefix(page, dir) {
 		t.Errorf("the report is %s, not in %s", page, dir)
 	}
 }

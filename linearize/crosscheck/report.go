@@ -45,9 +45,9 @@ func Run(h linearize.History, mainResult linearize.Result) Report {
 	return Report{Main: mainResult, Porcupine: c.Check(linearize.Options{Steps: maxRunSteps})}
 }
 
-// Fallback gives porcupine a try if Castaway's own checker was undecided. own is that checker's verdict under opts. If
-// own is undecided, Fallback calls newChecker, and returns porcupine's verdict if porcupine decides within the same
-// budget. In all other cases it returns own.
+// Fallback tries porcupine when Castaway's own checker can't decide. own is that checker's verdict under opts. If it is
+// undecided, Fallback calls newChecker and returns porcupine's verdict, provided that porcupine reaches one within the
+// same budget. In all other cases, it returns own.
 func Fallback(own linearize.Verdict, newChecker func() *Checker, opts linearize.Options) linearize.Verdict {
 	if own.Result != linearize.Undecided || own.Err != nil || (opts.Poll != nil && !opts.Poll(own.Steps)) {
 		return own
@@ -57,7 +57,7 @@ func Fallback(own linearize.Verdict, newChecker func() *Checker, opts linearize.
 	if v.Result == linearize.Undecided {
 		return own
 	}
-	v.Rationale = "Castaway's own checker did not decide"
+	v.Rationale = "Castaway's own checker was undecided"
 	v.Steps += own.Steps
 	return v
 }
@@ -90,8 +90,8 @@ func (c Report) String() string {
 		return c.Porcupine.Reason + "; the verdict of Castaway's checker stands"
 	case Disagreed:
 		return fmt.Sprintf("Castaway's checker finds the history %s, but porcupine finds it %s: "+
-			"this is a bug in Castaway, please report it with the scenario", ours, theirs)
+			"this is a bug in Castaway, so please report it with the scenario", ours, theirs)
 	default:
-		return "Castaway's checker did not decide; for porcupine, the history is " + theirs
+		return "Castaway's checker was undecided, but porcupine finds the history " + theirs
 	}
 }

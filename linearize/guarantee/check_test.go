@@ -256,7 +256,7 @@ var corruptions = []corruption{
 		}
 		return false
 	}},
-	{"half a revision", WatchIsComplete, "only a part of revision", func(r *Record) bool {
+	{"half a revision", WatchIsComplete, "only part of revision", func(r *Record) bool {
 		w := &r.Watches[0]
 		for k := range w.Batches {
 			events := w.Batches[k].Events
@@ -295,7 +295,7 @@ var corruptions = []corruption{
 		r.Applied = r.Applied[:len(r.Applied)-1]
 		return last.Changed && r.History[last.Op].Outcome == linearize.Completed
 	}},
-	{"an acknowledged write is another one", Durability, "was made by", func(r *Record) bool {
+	{"an acknowledged write is another one", Durability, "was created by", func(r *Record) bool {
 		for k := range r.Applied {
 			a := &r.Applied[k]
 			if p, ok := a.Request.(kv.PutRequest); ok && r.History[a.Op].Outcome == linearize.Completed {
@@ -543,5 +543,12 @@ func TestDurabilityWithoutRevision(t *testing.T) {
 		if p := Check(r)[slices.Index(Names(), Durability)]; p.Result != test.want {
 			t.Errorf("%s: %v, want %v", name, p, test.want)
 		}
+	}
+}
+
+// Package linearize can't import the constant, so this test keeps its copy of the name in sync.
+func TestHonestyIsSpelledOut(t *testing.T) {
+	if got, want := Honesty.Describe(), "“a refused request has no effect”"; got != want {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }

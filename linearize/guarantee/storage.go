@@ -42,7 +42,7 @@ func (c *checker) checkDurability() {
 		// An entry that names no operation (Op < 0) only needs to have the same request.
 		if (a.Op != i && a.Op >= 0) || !spec.SameRequest(a.Request, op.Request) {
 			c.violatef(append([]int{i}, opsOf(a)...), at,
-				"%s was acknowledged, but in the log that revision was made by %s",
+				"%s was acknowledged, but in the log that revision was created by %s",
 				c.describe(i), format.Shorten(a.Request.String()))
 		}
 	}

@@ -129,7 +129,7 @@ func (w *watchChecker) checkBatch(b *Batch) bool {
 
 	// A nonzero offset means that b ended in the middle of a revision.
 	if w.offset > 0 && !b.Fragment && !w.finishIfCompacted() {
-		w.violatef(w.next, "watch %s gets only a part of revision %d", w.Name, w.next)
+		w.violatef(w.next, "watch %s gets only part of revision %d", w.Name, w.next)
 		return false
 	}
 	if b.Compacted != 0 {
@@ -290,7 +290,7 @@ func (w *watchChecker) explainUnexpectedEvent() string {
 	if w.next > w.lastRevision() {
 		return "the log has no more events for it"
 	}
-	return "it missed the events before"
+	return "it missed earlier events"
 }
 
 // formatEvent formats a watch event as "put …" or "delete …", for a violation's message.

@@ -29,7 +29,7 @@ func ReadReport(report fs.FS) (File, error) {
 	}
 	if len(b.Entries) == 0 {
 		return File{}, errors.New("there is no client-*/operations.json with an operation in this directory: " +
-			"give the directory of one report of etcd's robustness tests")
+			"pass the directory of a single etcd robustness test report")
 	}
 	if err := readEach(report, "client-*/watch.json", b.readEtcdWatches); err != nil {
 		return File{}, err
@@ -77,7 +77,7 @@ func eachEtcdObject[T any](in *bufio.Reader, what string, convert func(line int,
 
 		var object T
 		if err = decodeInspected(text, &object, decoder, &inspector); err != nil {
-			return errorAt(objects.objectLine, "not %s as etcd's robustness tests write it: %v", what, err)
+			return errorAt(objects.objectLine, "not %s in the format of etcd's robustness tests: %v", what, err)
 		}
 		if err := cmp.Or(convert(objects.objectLine, &object), rejectLeftover(&object, what)); err != nil {
 			return withLine(objects.objectLine, err)
@@ -372,7 +372,7 @@ func (op etcdTxnOp) request() (r kv.Request, err error) {
 	case etcdDelete:
 		r = kv.DeleteRangeRequest{Span: kv.Span{Key: take(&op.Delete).Key}}
 	default:
-		return nil, fmt.Errorf("unknown operation %s in a transaction: use %s, %s or %s",
+		return nil, fmt.Errorf("unknown operation %s in a transaction: use %s, %s, or %s",
 			quoteExcerpt(kind), etcdGet, etcdPut, etcdDelete)
 	}
 	return r, rejectLeftover(&op, "this kind of operation")

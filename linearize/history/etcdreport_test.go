@@ -130,7 +130,7 @@ func TestBadReports(t *testing.T) {
 	for _, test := range []struct{ name, file, old, new, want string }{
 		{"truncated", operations, `"Hash":7}`, `"Ha`, operations + ", line 1: a string without its closing quote: the line is truncated"},
 		{"no end", operations, `"Return":63}`, `"Return":63`, operations + ", line 5: the JSON object that begins here has no end: it is truncated"},
-		{"unknown field", operations, `"Input":{"Type":"compact","Compact":{"Revision":9}`, `"Input":{"Type":"compact","Compact":{"Force":true}`, operations + `, line 4: not an operation as etcd's robustness tests write it: unknown field "Force"`},
+		{"unknown field", operations, `"Input":{"Type":"compact","Compact":{"Revision":9}`, `"Input":{"Type":"compact","Compact":{"Force":true}`, operations + `, line 4: not an operation in the format of etcd's robustness tests: unknown field "Force"`},
 		{"no request", operations, `"Compact":{"Revision":9}`, `"Compact":null`, operations + ", line 4: an operation of type \"compact\" has no request"},
 		{"another response", operations, `{"Txn":{"Failure":false,`, `{"Txn":{"Failure":true,`, operations + ", line 1: a transaction's branch"},
 		{"return before call", operations, `"Return":30`, `"Return":3`, operations + ", line 1: it returns at 3, before its call at 10"},

@@ -213,7 +213,7 @@ func (j *jsonReader) addOperation(r *record) {
 func takeOutcome(r *record) linearize.Outcome {
 	name := r.takeText("outcome")
 	if name == "" {
-		r.failf(`an operation has no "outcome": use answered, refused or unknown`)
+		r.failf(`an operation has no "outcome": use answered, refused, or unknown`)
 	}
 
 	outcomes := []linearize.Outcome{linearize.Unknown, linearize.Completed, linearize.Refused}

@@ -82,8 +82,8 @@ func (b *fileBuilder) addEvent(r *record, kind eventType) error {
 		b.addFault(r, kind)
 		return nil
 	case kind == eventInvoke && isInFlight:
-		return errorAt(r.line, "client %s calls while its operation of line %d is in flight: "+
-			"a client has one operation at a time; "+
+		return errorAt(r.line, "client %s calls while its operation from line %d is still in flight: "+
+			"a client can run only one operation at a time; "+
 			"give concurrent ones different clients, or end one with \"info\" if it has no response",
 			client, b.Entries[i].Line)
 	case kind == eventInvoke:
@@ -227,7 +227,7 @@ func (b *fileBuilder) addReturn(r *record, i int, kind eventType) {
 			quoteExcerpt(Text(value)), e.Line)
 	default:
 		b.Assumptions.Add("ignored-field", r.line,
-			"an operation that failed or timed out has the value of its call, although its last line has another one")
+			"an operation that failed or timed out keeps its call's value, although its last line has a different one")
 	}
 
 	switch message = cmp.Or(b.takeError(r, e), message); {

@@ -159,7 +159,7 @@ func (f *lineFilter) noteOperation(isLogged bool) error {
 
 func damagedLineError(line string, number int) error {
 	return errorAt(number, "can't read %s, which may be part of an operation in Jepsen's format: "+
-		"put each operation on a line of its own, without a prefix, or delete the line if it is none",
+		"put each operation on its own line, without a prefix, or delete the line if it isn't one",
 		quoteExcerpt(strings.TrimSpace(line)))
 }
 
@@ -205,7 +205,7 @@ func (r *ednReader) skipEscapes() {
 			n, _ = r.in.Discard(len(r.filter.leadingEscape.Find(head)))
 		}
 		if n == 0 {
-			r.failf("an unknown escape sequence of a terminal: remove it, or check the original file")
+			r.failf("an unknown terminal escape sequence: remove it, or check the original file")
 		}
 	}
 }

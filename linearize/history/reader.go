@@ -184,8 +184,8 @@ func detectFormat(head []byte) (Format, error) {
 	case first == '{' && bytes.HasPrefix(rest, []byte(`"ClientId"`)):
 		return EtcdReport, nil
 	case first == '{' && bytes.HasPrefix(rest, []byte(`"Request"`)):
-		return Detect, errorAt(1, "the watch.json of a report of etcd's robustness tests has no operations: "+
-			"give the directory of the report")
+		return Detect, errorAt(1, "watch.json from etcd's robustness tests has no operations: "+
+			"pass the report's directory instead")
 	case first == 0, first == '{' && (len(rest) == 0 || rest[0] == '"' || rest[0] == '}' || startsWithWrongQuote(rest)):
 		return JSONLines, nil
 	case first == '{':

@@ -126,7 +126,7 @@ func (b *fileBuilder) noteIgnored(line int, quotedName string) {
 		b.Assumptions.Add("ignored-field", line, "still more fields were ignored")
 	default:
 		b.ignored = append(b.ignored, quotedName)
-		b.Assumptions.Add("ignored-field", line, "the field "+quotedName+" doesn't affect the result, and was ignored")
+		b.Assumptions.Add("ignored-field", line, "the field "+quotedName+" doesn't affect the result and was ignored")
 	}
 }
 

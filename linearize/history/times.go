@@ -105,7 +105,7 @@ func (b *fileBuilder) orderEvents() error {
 			deciding, isSettled = c, true
 			b.ConflictLine = line
 		default:
-			b.Assumptions.Add("ignored-times", line, c.name+" don't give the order of events, and were ignored")
+			b.Assumptions.Add("ignored-times", line, c.name+" don't give the order of events and were ignored")
 		}
 	}
 
@@ -176,7 +176,7 @@ func (b *fileBuilder) orderBy(c *clock) error {
 	byLines.Assumptions = slices.Clone(b.Assumptions)
 	b.ByLines = &byLines
 	b.Assumptions.Add("order-of-times", b.ConflictLine,
-		c.name+" come from one clock, and give the order of events where the lines contradict them")
+		c.name+" come from one clock and give the order of events where the lines contradict them")
 
 	// An event without a time, which can't be one that the verdict depends on, directly follows the line before it.
 	stamps := make([]stamp, len(b.events))
@@ -301,8 +301,8 @@ func (b *fileBuilder) findTouching(ops []int) (overlap, tie *Entry) {
 	return nil, tie
 }
 
-// Period returns the times of an operation as the file writes them, if Entries has their ranks instead. That happens
-// if they are fractions or dates, or overrule the lines. Otherwise, it returns "".
+// Period returns an operation's timestamps as written in the file, for cases where Entries holds only their ranks. That
+// happens when the timestamps are fractions or dates, or when they override the line order. Otherwise, it returns "".
 func (f *File) Period(e *Entry) string {
 	switch {
 	case f.times == nil:

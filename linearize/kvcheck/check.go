@@ -9,15 +9,14 @@ import (
 	"github.com/castaway-kv/castaway/linearize/internal/budget"
 )
 
-// Check decides whether a history is linearizable. It compares everything that a client saw: values, counts and
-// revisions. It skips, but counts, serializable reads and operations that were refused with a definite error.
+// Check decides whether a history is linearizable, comparing everything that the clients saw: values, counts, and
+// revisions. Serializable reads and operations refused with a definite error are counted but not checked.
 //
-// Check first uses the revisions in the responses. If that leaves too many possibilities for
-// revisions that appear in no response, porcupine gets the same budget again. A history
-// without any revision is checked by CheckValues.
+// Check starts by ordering the operations by the revisions in their responses. If there are too many ways to explain
+// the revisions that appear in no response, it tries porcupine with the same budget. A history without any revisions is
+// passed to CheckValues.
 //
-// The result is Undecided if the budget does not suffice, or if [linearize.History.Validate] refuses
-// the history.
+// The result is Undecided if the budget runs out or if [linearize.History.Validate] rejects the history.
 func Check(h linearize.History, opts linearize.Options) linearize.Verdict {
 	if h.LacksRevisions() {
 		v := CheckValues(h, opts)
@@ -113,7 +112,7 @@ func (c *checker) search() {
 	switch {
 	case c.budget.Exhausted:
 		v.Reason = fmt.Sprintf("the budget of %d steps ran out with %d of %d responses linearized "+
-			"and %d unacknowledged revisions: give more steps or time, or %s",
+			"and %d unacknowledged revisions: allow more steps or time, or %s",
 			c.budget.Limit, rp.deepest, len(c.order), len(c.gaps), c.formatAdvice())
 	case ok:
 		v.Result = linearize.Linearizable

@@ -95,7 +95,7 @@ var histories = []struct {
 			kvtest.Completed(1, 1, 2, kvtest.Put("x", "1"), kvtest.PutOK(2)),
 			kvtest.Completed(2, 3, 4, kvtest.Get("x"), kvtest.Found(3, "x", "1", 2, 2)),
 		},
-		result: linearize.Violation, conflict: []int{1}, reason: "no operation can have created revision 3",
+		result: linearize.Violation, conflict: []int{1}, reason: "no operation could have created revision 3",
 	},
 	{
 		name: "doubled write of an operation with an unknown outcome",

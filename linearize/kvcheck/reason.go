@@ -26,7 +26,7 @@ func (p *replayPlan) formatRealTimeViolation(firstOp, secondOp int) string {
 func (p *replayPlan) formatTooFewWrites(i int, gap kv.Revision, maxGaps int) string {
 	subject := p.describe(i)
 	if maxGaps == 0 {
-		return fmt.Sprintf("%s saw revision %d, but no operation can have created revision %d",
+		return fmt.Sprintf("%s saw revision %d, but no operation could have created revision %d",
 			subject, p.history[i].Response.At(), gap)
 	}
 	return fmt.Sprintf("%s saw revision %d, but there are too few operations to create all revisions up to it, "+
@@ -45,7 +45,7 @@ func (rp *replayer) violation() *violation {
 	case mismatch.gap != 0:
 		f.rule = linearize.RuleEveryRevision
 		f.reason = fmt.Sprintf("%s saw revision %d, "+
-			"but no operation without a response can have created revision %d in a way that fits the reads",
+			"but no operation without a response could have created revision %d in a way that fits the reads",
 			subject, op.Response.At(), mismatch.gap)
 	case mismatch.want == nil && mismatch.err == nil:
 		// No expected response was computed, as for a lease request.

@@ -134,7 +134,7 @@ func parseAppend(e *history.Entry) (in appendInput, out string, err error) {
 			// A missing key reads as the empty string.
 			return in, "", err
 		case []any, map[string]any:
-			return in, "", fmt.Errorf("the result of %s must be a text, found %s", e.F, history.Text(result))
+			return in, "", fmt.Errorf("the result of %s must be a string, found %s", e.F, history.Text(result))
 		}
 		return in, history.Text(result), err
 	case "put", "write":

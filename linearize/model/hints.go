@@ -286,7 +286,7 @@ func (t *hintSearch) failedOpHints() []string {
 			names[k] += fmt.Sprintf(", which failed with %v,", why)
 		}
 	}
-	return []string{fmt.Sprintf("%s would be linearizable if %s had happened: \"fail\" means that it did not; "+
+	return []string{fmt.Sprintf("%s would be linearizable if %s had taken effect: \"fail\" means that it did not; "+
 		"for a timeout, record \"info\"",
 		t.subject, strings.Join(names, " and "))}
 }

@@ -48,7 +48,7 @@ func ParseInitial(args []string) (Initial, error) {
 		}
 
 		if key == "" {
-			return i, fmt.Errorf("%q has no key before its =: write KEY=VALUE, or quote a text that has a =", arg)
+			return i, fmt.Errorf("%q has no key before its =: write KEY=VALUE, or quote a string that contains =", arg)
 		}
 		if _, ok := i.keys[key]; ok {
 			return i, fmt.Errorf("there are two values for the key %s", key)
@@ -160,7 +160,7 @@ func (s initialValue) list() ([]any, error) {
 }
 
 // errNotObservable is returned by models whose initial state can't be inferred from a response.
-var errNotObservable = errors.New("the responses can't show the initial state: give the value")
+var errNotObservable = errors.New("the initial state can't be inferred from the responses: specify it")
 
 // firstObserverFunc returns a predicate on a call time and a key, which is true if none of ops on that key had
 // returned before that time. An operation called then may be the first to reveal the key's initial value. keysOf

@@ -55,7 +55,7 @@ func (o ownerResolver) owner(e *history.Entry) (string, error) {
 	name, isKnown := o.names[e.Name]
 	switch {
 	case isKnown && name != anyOwner:
-		o.assumptions.Add("owner", e.Line, "an operation without an owner has the one that its process names")
+		o.assumptions.Add("owner", e.Line, "an operation without an owner has the one that its process names elsewhere")
 		return name, nil
 	case len(o.names) > 0:
 		if e.Outcome != linearize.Refused {

@@ -51,7 +51,7 @@ func (p *prepared[S, I, O]) checkProjections(v *linearize.Verdict, opts lineariz
 		v.Result = linearize.Violation
 		v.Rule = found.Rule
 		v.Algorithm = found.Algorithm
-		v.Rationale = "the whole history has too many orders, but a part of it fits none"
+		v.Rationale = "the whole history has too many orders to try, but one part of it has no valid order"
 		reason := " about " + x.subject
 		if p.formatMismatch != nil {
 			reason = ": " + p.formatMismatch(i, &p.ops[blamed])

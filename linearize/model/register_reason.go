@@ -98,7 +98,7 @@ func (op registerOp) refute(initial any, all []registerOp) string {
 
 	sources, writtenBy, seenBy := op.sources(initial, all)
 	if sources == 0 {
-		return fmt.Sprintf("%s, but the value started as %s, and no other operation can have written %s by then "+
+		return fmt.Sprintf("%s, but the value started as %s, and no other operation could have written %s by then "+
 			"(operation %d)", claim, formatValue(initial), needed, op.index)
 	}
 	hasOneSource := sources == 1 && op.Reads
@@ -116,7 +116,7 @@ func (op registerOp) refute(initial any, all []registerOp) string {
 		var reason string
 		switch {
 		case missed && writtenBy < other.call: // case 1
-			reason = fmt.Sprintf("%s before %s %s, yet %s, and nobody can have written %s in between",
+			reason = fmt.Sprintf("%s before %s %s, yet %s, and nobody could have written %s in between",
 				other.formatPast(), op.client, asked, claim, needed)
 		case missed && hasOneSource && (seenBy < other.call || other.replaces(op.Read)): // case 2
 			reason = fmt.Sprintf("%s before %s %s, yet %s, and the only write that could bring %s back had "+

@@ -113,7 +113,7 @@ func noteUnusedFields(m map[string]any, part string, line int, assumptions *line
 	for _, name := range unused {
 		text := "still more fields of the values were ignored"
 		if len(*assumptions) < maxAssumptions {
-			text = fmt.Sprintf("the field %q of %s doesn't matter to this model, and was ignored", name, part)
+			text = fmt.Sprintf("the field %q of %s doesn't matter to this model and was ignored", name, part)
 		}
 		assumptions.Add("ignored-field", line, text)
 	}

@@ -85,10 +85,10 @@ func (c *Checker) checkReads(reads []staleRead, p *linearize.Property) (culprit 
 	lacksRevision := slices.ContainsFunc(reads, func(r staleRead) bool { return r.response.At() == 0 })
 	switch {
 	case c.Verdict.ValuesOnly || lacksRevision:
-		p.Reason = "that takes etcd's revisions" + partly
+		p.Reason = "the check needs etcd's revisions" + partly
 		return -1
 	case c.Verdict.Result != linearize.Linearizable:
-		p.Reason = "that takes a linearizable history" + partly
+		p.Reason = "the check needs a linearizable history" + partly
 		return -1
 	}
 

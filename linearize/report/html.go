@@ -51,11 +51,11 @@ func HTML(out io.Writer, title string, e linearize.Explanation, p *Picture) erro
 	}
 	w.Printf("<p class=\"soft\">%s</p>\n", e.FormatMethod())
 
-	w.Printf("<h2>The history</h2>\n<p class=\"soft\">A row is a client, time goes to the right and then on to the " +
-		"next rows, by events. " +
-		"A bar begins with the number of its operation, and a dashed one has no response. " +
-		"A dot is where it takes effect. " +
-		"Point at a bar for its times and its place in the order.</p>\n<div class=\"picture\" tabindex=\"0\">\n")
+	w.Printf("<h2>The history</h2>\n<p class=\"soft\">Each row is a client. Time, counted in events, runs from " +
+		"left to right and continues in the rows below. " +
+		"Each bar starts with its operation number and is dashed if there was no response. " +
+		"A dot marks when the operation takes effect. " +
+		"Hover over a bar for its times and its position in the order.</p>\n<div class=\"picture\" tabindex=\"0\">\n")
 	p.draw(w)
 	w.Printf("</div>\n")
 

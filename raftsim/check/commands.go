@@ -150,7 +150,7 @@ func (c *commandChecker) linearizeQueries(runQuery func(string) string, numAppli
 		}
 		if op.Return < nextCall {
 			c.reportViolation([]int{q},
-				"the query %q returned %q, which fits no state between its call and its return",
+				"the query %q returned %q, which matches no state between its call and its return",
 				c.command(q), commandResult(op.Response))
 			return false
 		}

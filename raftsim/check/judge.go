@@ -26,7 +26,7 @@ const (
 const Liveness = "Liveness"
 
 // StoppedAtViolation is the reason why other properties weren't checked to the end of a run that has failed.
-const StoppedAtViolation = "checking has stopped at the first violation"
+const StoppedAtViolation = "checking stopped at the first violation"
 
 // Judge turns the facts about a run into its checks: first those of the cluster, then those of what its clients saw,
 // and last whatever the run was asked to do but didn't.
@@ -50,7 +50,7 @@ func held(property, text string) Check {
 }
 
 func notMade(property, reason string) Check {
-	name := property
+	name := linearize.PropertyName(property).Describe()
 	if property == Liveness {
 		name = "liveness"
 	}
@@ -79,7 +79,7 @@ func (c Check) ExplainViolation() string {
 		text += fmt.Sprintf(" The property requires: “%s”", meaning)
 	}
 	if c.Excuse != nil {
-		text += " This doesn't show a bug in Raft, because it follows a fault that can cause it (" +
+		text += " This isn't evidence of a Raft bug, because an earlier fault can explain it (" +
 			c.Excuse.Fault + ")."
 	}
 	return text
@@ -98,7 +98,7 @@ func (f *Facts) judgeCluster() List {
 	case f.WhyUnsettled() != "":
 		return List{safe, notMade(Liveness, f.WhyUnsettled())}
 	}
-	return List{safe, held(Liveness, "liveness: the cluster has recovered from its faults")}
+	return List{safe, held(Liveness, "liveness: the cluster recovered from its faults")}
 }
 
 func (f *Facts) violatesSafety() bool { return f.Violation != nil && !IsLiveness(f.Violation.Property) }

@@ -14,7 +14,7 @@ import (
 // FormatEntry returns the label of a log entry, and its full description.
 func FormatEntry(e *raft.Entry) (label Label, detail string) {
 	if e.Kind == raft.NoOp {
-		return newLabel("no-op"), fmt.Sprintf("the empty entry with which a leader starts term %d", e.Term)
+		return newLabel("no-op"), fmt.Sprintf("the empty entry that a leader appends at the start of term %d", e.Term)
 	}
 
 	if e.Kind == raft.ConfigChange {
@@ -30,7 +30,7 @@ func FormatEntry(e *raft.Entry) (label Label, detail string) {
 		return newLabel("?"), err.Error()
 	}
 	if r, ok := in.Request.(kv.LeaseRevokeRequest); ok && r.ID == 0 {
-		return newLabel("no-op"), "a request without effect, which shows that the leader can commit"
+		return newLabel("no-op"), "a request that changes nothing but shows that the leader can commit"
 	} else if ok && in.Ticket == 0 {
 		return newLabel("expire"), fmt.Sprintf("lease %v has expired", r.ID)
 	}
@@ -43,11 +43,11 @@ func FormatResult(op *record.Op) string {
 	case linearize.Completed:
 		return fmt.Sprintf("%s (revision %d)", Clip(formatResponse(op.Request, op.Response)), op.Response.At())
 	case linearize.Refused:
-		return fmt.Sprintf("refused, it did not happen: %v", op.Err)
+		return fmt.Sprintf("refused, so it had no effect: %v", op.Err)
 	default:
 		text := fmt.Sprintf("unknown: %s.", op.Cause.Describe(raft.Name(op.Member)))
 		if !kv.ReadOnly(op.Request) {
-			text += " It may have happened, or may still happen."
+			text += " It may have happened or may still happen."
 		}
 		return text
 	}

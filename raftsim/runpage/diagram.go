@@ -123,7 +123,7 @@ func newOperation(i int, op record.Op, now unit.Time) spacetime.Operation {
 		}
 	case op.Outcome == linearize.Refused:
 		o.Class = "refused"
-		o.Outcome = fmt.Sprintf("refused, it did not happen: %v", op.Err)
+		o.Outcome = fmt.Sprintf("refused, so it had no effect: %v", op.Err)
 	case op.Ended:
 		o.Class = "unknown"
 		o.Outcome = "unknown: " + op.Cause.Describe(o.Member)

@@ -85,7 +85,7 @@ func writeRerun(w *markup.Writer, info Page, s *scenario.Scenario) {
 
 	w.Printf("<h2>Run it again</h2>\n")
 	if s != nil {
-		w.Printf("<p>The same text gives the same run on every machine, to the last bit of its hash.</p>\n")
+		w.Printf("<p>This scenario gives exactly the same run, with the same hash, on every machine.</p>\n")
 	}
 	for _, command := range info.RerunCommands {
 		w.Printf("<pre>%s</pre>\n", command)
@@ -101,7 +101,7 @@ func (b *Violation) write(w *markup.Writer, s *scenario.Scenario, evidence []tra
 	w.Printf("<p>%s</p>\n", b.Detail)
 	writeMeaning(w, b.Property)
 	if b.Excuse != "" {
-		w.Printf("<p class=\"soft\">It is excused by a fault that no replication survives: %s.</p>\n", b.Excuse)
+		w.Printf("<p class=\"soft\">This violation is excused by a fault that no cluster survives: %s.</p>\n", b.Excuse)
 	}
 	writeEvidence(w, evidence)
 
@@ -220,7 +220,7 @@ func writeLinks(w *markup.Writer, info Page) {
 			"is running</span></p>\n", info.LabURL)
 	}
 	if info.PorcupineURL != "" {
-		w.Printf(`<p><a href="%s">See porcupine’s picture of the history</a></p>`+"\n", info.PorcupineURL)
+		w.Printf(`<p><a href="%s">See porcupine’s visualization of the history</a></p>`+"\n", info.PorcupineURL)
 	}
 }
 
@@ -280,12 +280,12 @@ func (p *runDiagram) writeStrips(w *markup.Writer) {
 		unseen = append(unseen, fmt.Sprintf("the last %d operations", n))
 	}
 
-	w.Printf("<h2>Space and time</h2>\n<p class=\"soft\">Time goes to the right, and on to the next strip. " +
-		"A lane is a member, below them a client; " +
-		"a slanted line is a message. A number in a bar is the operation's place in the linearization order, the " +
-		"dot its moment. Point at anything to read all of it.</p>\n")
+	w.Printf("<h2>Space and time</h2>\n<p class=\"soft\">Time runs from left to right and continues in the next " +
+		"strip. Each lane is a member or, further down, a client, and slanted lines are messages. " +
+		"The number in a bar is the operation's position in the linearization order, and the dot marks " +
+		"when it takes effect. Hover over anything for details.</p>\n")
 	if len(unseen) > 0 {
-		w.Printf("<p class=\"soft\">Too many to draw them here: %s.</p>\n", strings.Join(unseen, ", "))
+		w.Printf("<p class=\"soft\">Too many to draw here: %s.</p>\n", strings.Join(unseen, ", "))
 	}
 	if p.omittedMessages > 0 {
 		w.Printf("<p class=\"soft\">Only the first %d messages were recorded; %d are omitted.</p>\n",
@@ -320,7 +320,7 @@ func (p *runDiagram) writeLegend(w *markup.Writer) {
 		{"succeeded", "succeeded"},
 		{"failed", "a compare failed"},
 		{"unknown", "no response: unknown"},
-		{"refused", "refused: it did not happen"},
+		{"refused", "refused: it had no effect"},
 		{"uncounted", "serializable read: not counted"},
 	} {
 		w.Printf(`<span><svg class="key"><rect class="%s" x="1" y="1" width="24" height="10"/></svg>%s</span>`,

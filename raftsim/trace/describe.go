@@ -70,17 +70,17 @@ func (e *Event) memberSentence() string {
 		return fmt.Sprintf("%s has lost synced data up to index %d without noticing; a quorum still has it",
 			name, e.Index)
 	case FaultSkipped:
-		return fmt.Sprintf("the disk of %s is restored, "+
+		return fmt.Sprintf("%s's disk is restored, "+
 			"because the cluster needs the lost data and no member could detect the loss", name)
 	case BeyondModel:
 		return name + " has a fault that no replicated system survives, " +
-			"so the violations that it causes are no bug in Raft"
+			"so any violations it causes are not Raft's fault"
 	case DiskFailed:
-		return fmt.Sprintf("the disk of %s fails, so it stops: %v", name, e.Err)
+		return fmt.Sprintf("%s's disk fails, so %s stops: %v", name, name, e.Err)
 	case DiskStalled:
-		return fmt.Sprintf("the disk of %s stalls: until its log is synced, it sends no heartbeats", name)
+		return fmt.Sprintf("%s's disk stalls: %[1]s sends no heartbeats until its log is synced", name)
 	case SnapshotDamaged:
-		return name + " finds that its snapshot is damaged, and makes a new one"
+		return name + " finds that its snapshot is damaged and makes a new one"
 	case SnapshotInstalled:
 		return fmt.Sprintf("%s installs a snapshot up to index %d", name, e.Index)
 	case MembersChanged:
@@ -91,10 +91,10 @@ func (e *Event) memberSentence() string {
 	case MemberRemoved:
 		// Peer is 0 if the member learned of its removal from its own log.
 		if e.Peer != 0 {
-			return fmt.Sprintf("%s learns from %s that it was removed from the cluster: it stops permanently",
+			return fmt.Sprintf("%s learns from %s that it was removed from the cluster and stops permanently",
 				name, raft.Name(e.Peer))
 		}
-		return name + " was removed from the cluster: it stops permanently"
+		return name + " was removed from the cluster and stops permanently"
 	case Settled:
 		return e.settledSentence(name)
 	case SettleWithdrawn:
@@ -102,7 +102,7 @@ func (e *Event) memberSentence() string {
 	case QuorumLost:
 		return "the cluster has lost its quorum: the running voters with intact data can't elect a leader"
 	case LivenessUnchecked:
-		return fmt.Sprintf("the cluster has not settled, and Raft does not guarantee that it does: %v", e.Err)
+		return fmt.Sprintf("the cluster has not settled, but Raft doesn't guarantee that it will: %v", e.Err)
 	case ClusterCreated:
 		return e.newClusterSentence()
 	case ClusterSplit:
@@ -160,12 +160,12 @@ func (e *Event) lossSentence() string {
 	name := raft.Name(e.Member)
 	switch {
 	case e.Err != nil:
-		return fmt.Sprintf("%s can't read its snapshot (%v), and discards its log, which had reached index %d: "+
+		return fmt.Sprintf("%s can't read its snapshot (%v) and discards its log, which had reached index %d: "+
 			"until it has those entries again, it votes only for members that have them", name, e.Err, e.Index)
 	case e.Index == 0:
-		return name + " finds that its disk has lost records of its log, but no entries"
+		return name + " finds that its disk has lost some log records, but no entries"
 	}
-	return fmt.Sprintf("%s finds that its disk has lost a part of its log, which had reached index %d: "+
+	return fmt.Sprintf("%s finds that its disk has lost part of its log, which had reached index %d: "+
 		"until it has that part again, it votes only for members that have it", name, e.Index)
 }
 
@@ -241,13 +241,13 @@ func (e *Event) opSentence() string {
 	case OpLost:
 		return op + " was acknowledged, but is lost"
 	case OpRefused:
-		return fmt.Sprintf("%s → refused by %s, it did not happen: %v", op, name, e.Err)
+		return fmt.Sprintf("%s → refused by %s, so it had no effect: %v", op, name, e.Err)
 	default:
 		text := op + " → unknown, " + e.Cause.Describe(name)
 		if kv.ReadOnly(e.Request) {
 			return text
 		}
-		return text + ": it may have happened, or may still happen"
+		return text + ": it may have happened or may still happen"
 	}
 }
 

@@ -52,7 +52,7 @@ func memberActionSentence(a action.Action) string {
 		}
 		return formatMember(a.Member) + " crashes"
 	case action.Kill:
-		return "the process of " + formatMember(a.Member) + " is killed"
+		return formatMember(a.Member) + "'s process is killed"
 	case action.Restart:
 		if a.Member == action.AllMembers {
 			return "every member that is down restarts"
@@ -76,15 +76,15 @@ func clockSentence(a action.Action) string {
 	switch a := a.(type) {
 	case action.ClockRate:
 		if a.Rate == 0 {
-			return fmt.Sprintf("the clock of %s runs at normal speed", formatMember(a.Member))
+			return fmt.Sprintf("%s's clock runs at normal speed", formatMember(a.Member))
 		}
-		return fmt.Sprintf("the clock of %s runs %s", formatMember(a.Member), FormatClockRate(a.Rate))
+		return fmt.Sprintf("%s's clock runs %s", formatMember(a.Member), FormatClockRate(a.Rate))
 	case action.ClockJump:
-		return fmt.Sprintf("the monotonic clock of %s, which NTP does not set, jumps %s",
+		return fmt.Sprintf("%s's monotonic clock, which NTP does not set, jumps %s",
 			formatMember(a.Member), FormatClockJump(a.By))
 	case action.SetWallClock:
-		return fmt.Sprintf("the wall clock of %s is set %s: "+
-			"nothing changes, because elections, timeouts and leases use the monotonic clock",
+		return fmt.Sprintf("%s's wall clock is set %s: "+
+			"nothing changes, because elections, timeouts, and leases use the monotonic clock",
 			formatMember(a.Member), FormatClockJump(a.By))
 	}
 	return ""
@@ -110,16 +110,16 @@ func FormatClockJump(by unit.Time) string {
 func diskSentence(a action.Action) string {
 	switch a := a.(type) {
 	case action.SlowDisk:
-		disk := "the disk of " + formatMember(a.Member)
+		disk := formatMember(a.Member) + "'s disk"
 		switch {
 		case a.Factor == 1:
-			return disk + " has its normal speed"
+			return disk + " runs at normal speed"
 		case a.SnapshotsOnly:
 			return fmt.Sprintf("%s is %d times slower for snapshots", disk, a.Factor)
 		}
 		return fmt.Sprintf("%s is %d times slower", disk, a.Factor)
 	case action.FillDisk:
-		disk := "the disk of " + formatMember(a.Member)
+		disk := formatMember(a.Member) + "'s disk"
 		switch {
 		case a.Bytes < 0:
 			return disk + " has space again"
@@ -128,24 +128,24 @@ func diskSentence(a action.Action) string {
 		}
 		return fmt.Sprintf("%s has only %s left", disk, unit.FormatSize(a.Bytes))
 	case action.FailSync:
-		return fmt.Sprintf("the next fsync of %s will fail", formatMember(a.Member))
+		return fmt.Sprintf("%s's next fsync will fail", formatMember(a.Member))
 	case action.LoseSync:
-		return fmt.Sprintf("the next fsync of %s will report success, but save nothing", formatMember(a.Member))
+		return fmt.Sprintf("%s's next fsync will report success but save nothing", formatMember(a.Member))
 	case action.FlipBit:
-		return fmt.Sprintf("a bit flips in the %v of %s", a.Part, formatMember(a.Member))
+		return fmt.Sprintf("a bit flips in %s's %v", formatMember(a.Member), a.Part)
 	case action.UnreadableSector:
-		return fmt.Sprintf("a sector becomes unreadable in the %v of %s", a.Part, formatMember(a.Member))
+		return fmt.Sprintf("a sector becomes unreadable in %s's %v", formatMember(a.Member), a.Part)
 	case action.CorruptValue:
 		return fmt.Sprintf("a bit flips silently in the value of %s in the store of %s",
 			kv.Quote(a.Key), formatMember(a.Member))
 	case action.CopyDisk:
-		return fmt.Sprintf("the files of %s are copied", formatMember(a.Member))
+		return fmt.Sprintf("%s's files are copied", formatMember(a.Member))
 	case action.RevertDisk:
 		return formatMember(a.Member) + " is stopped, and its files are reverted to their copy"
 	case action.RepairDisk:
-		return fmt.Sprintf("the disk of %s is repaired", formatMember(a.Member))
+		return fmt.Sprintf("%s's disk is repaired", formatMember(a.Member))
 	case action.Wipe:
-		return fmt.Sprintf("the disk of %s is wiped", formatMember(a.Member))
+		return fmt.Sprintf("%s's disk is wiped", formatMember(a.Member))
 	}
 	return ""
 }
@@ -265,19 +265,19 @@ func clientActionSentence(a action.Action) string {
 		}
 		return fmt.Sprintf("%s sends to %s: %v", a.Client, formatMember(a.Member), a.Request)
 	case action.StartWatch:
-		return fmt.Sprintf("%s starts to watch %v", a.Client, a.Watch.Span)
+		return fmt.Sprintf("%s starts watching %v", a.Client, a.Watch.Span)
 	case action.StopWatch:
-		return "the watch of " + a.Client + " is canceled"
+		return a.Client + "'s watch is canceled"
 	case action.RequestProgress:
-		return "the watch of " + a.Client + " requests a progress notification"
+		return a.Client + "'s watch requests a progress notification"
 	case action.PauseClient:
 		return fmt.Sprintf("%s is paused for %v", a.Client, a.For)
 	case action.ResumeClient:
 		return a.Client + " resumes"
 	case action.Disconnect:
-		return "the connection of " + a.Client + " breaks"
+		return a.Client + "'s connection breaks"
 	case action.RequestFault:
-		subject := "the request of "
+		subject := "the request from "
 		if a.Response {
 			subject = "the response to "
 		}
@@ -290,11 +290,11 @@ func clientActionSentence(a action.Action) string {
 func operatorSentence(a action.Action) string {
 	switch a := a.(type) {
 	case action.Transfer:
-		return "a transfer of the leadership to " + formatMember(a.To) + " is requested"
+		return "a leadership transfer to " + formatMember(a.To) + " is requested"
 	case action.Reconfigure:
 		return reconfigureSentence(a)
 	case action.SaveSnapshot:
-		return fmt.Sprintf("the store of %s is saved as the snapshot %s", formatMember(a.Member), kv.Quote(a.Name))
+		return fmt.Sprintf("%s's store is saved as the snapshot %s", formatMember(a.Member), kv.Quote(a.Name))
 	case action.RestoreSnapshot:
 		text := fmt.Sprintf("the snapshot %s is restored to %s", kv.Quote(a.Name), formatGroup(a.Members))
 		if a.Bump > 0 {

@@ -52,7 +52,7 @@ func formatFailure(f *kv.Finding) string {
 	case f.Cause == kv.Missing && f.End != "":
 		return "the range has no keys"
 	case f.Cause == kv.Missing && f.Target == kv.TargetValue:
-		return key + " does not exist, and no comparison with its value holds: use create=0 to test for that"
+		return key + " does not exist, so every comparison with its value fails: use create=0 to test for that"
 	case f.Cause == kv.Missing:
 		return fmt.Sprintf("%s does not exist: its %v is 0", key, f.Target)
 	case f.Cause == kv.ByteOrder:
@@ -101,9 +101,9 @@ func (e *Event) hint() string {
 
 	from, to := kv.Span{Key: span.Key}, kv.Span{Key: span.End}
 	if span.End <= span.Key {
-		return fmt.Sprintf(" (two arguments are a range, from %v up to, not including, %v: there is nothing in it)",
+		return fmt.Sprintf(" (two arguments are a range, from %v up to but not including %v: there is nothing in it)",
 			from, to)
 	}
-	return fmt.Sprintf(" (two arguments are a range, from %v up to, not including, %v; two keys are two commands)",
+	return fmt.Sprintf(" (two arguments are a range, from %v up to but not including %v; two keys are two commands)",
 		from, to)
 }

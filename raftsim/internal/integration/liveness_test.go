@@ -182,9 +182,9 @@ func TestLivenessAcceptsCorrectClusters(t *testing.T) {
 		busyTransfer("8s") + "raft-limits inflight 1 max-keep 1":                         "later writes have changed the snapshot",
 
 		settle + "at 1s crash S1 S2":                       "lost its quorum",
-		settle + "at 1s partition S1 | S2 | S3":            "does: no majority",
+		settle + "at 1s partition S1 | S2 | S3":            "will: no majority",
 		settle + "at 1s partition S1 S3 > S2; rules paper": "needs pre-vote",
-		settle + "at 1s members remove S3; rules paper":    "S3 still runs although it is no member",
+		settle + "at 1s members remove S3; rules paper":    "S3 is no longer a member but still runs",
 		"at 1s settle 100ms; at 1s crash S1":               "need more time",
 		settle + "network latency 400ms":                   "too slow for the timeouts",
 		settle + "at 1s crash S1; benign":                  "timeouts vary too little",
@@ -287,9 +287,9 @@ func TestSettledNamesProblemsOfStores(t *testing.T) {
 		corrupt = "beyond-model; corrupt-check-time 500ms; at 1s client you put a b; at 1.2s disk S2 corrupt-value a; "
 	)
 	for _, test := range [][2]string{
-		{full, "settled: S1 leads and commits entries, but the alarm NOSPACE refuses puts"},
-		{full + "at 3s crash S3", "settled without S3: S1 leads and commits entries, but the alarm NOSPACE"},
-		{corrupt + "at 3s settle 5s", "but the alarm CORRUPT refuses writes, and the store of S2 differs"},
+		{full, "settled: S1 leads and commits entries, but the NOSPACE alarm is blocking puts"},
+		{full + "at 3s crash S3", "settled without S3: S1 leads and commits entries, but the NOSPACE alarm"},
+		{corrupt + "at 3s settle 5s", "but the CORRUPT alarm is blocking writes, and the store of S2 differs"},
 	} {
 		if got := settleResult(t, test[0], nil); !strings.Contains(got, test[1]) {
 			t.Errorf("%s\ngot %q, want %q", test[0], got, test[1])

@@ -143,7 +143,7 @@ func TestNewRejectsInvalidConfig(t *testing.T) {
 	}{
 		{"raftsim: members: 0 is not between 1 and 9", func(c *Config) { c.Members = 0 }},
 		{"raftsim: members: 10 is not between 1 and 9", func(c *Config) { c.Members = 10 }},
-		{"raftsim: clients: 1001 with a workload or a watch are more than 1000", func(c *Config) {
+		{"raftsim: clients: 1001 have a workload or a watch, but the limit is 1000", func(c *Config) {
 			c.Clients = nil
 			for i := range MaxClients + 1 {
 				c.Clients = append(c.Clients, Client{Name: fmt.Sprint(i), Timeout: 1, Watch: &action.Watch{Span: kv.Prefix("k")}})

@@ -87,7 +87,7 @@ func CheckCleanRecovery(id raft.ID, report *replica.OpenReport, err error) *trac
 	default:
 		return nil
 	}
-	return newViolation("SyncedIsKept", id, "the disk of %s never had a fault, but %s", raft.Name(id), problem)
+	return newViolation("SyncedIsKept", id, "%s's disk never had a fault, but %s", raft.Name(id), problem)
 }
 
 // HasLostState reports whether n, the Raft node recovered from member id's disk, lacks an acknowledged term, vote or

@@ -159,7 +159,7 @@ func (c *Checker) extendChain(id raft.ID, chain *hashChain, n replica.Core) (v *
 		chain.digests.Append(digest)
 		if !c.recordDigest(i, e.Term, digest) && v == nil {
 			v = newViolationAt("LogMatching", id, i,
-				"the log of %s has index %d of term %d like an earlier log, "+
+				"the log of %s shares index %d of term %d with an earlier log, "+
 					"but differs from it at or before that index",
 				raft.Name(id), i, e.Term)
 		}

@@ -102,7 +102,7 @@ func (c *Checker) CorruptionReported(id raft.ID, byClient bool) *trace.Violation
 		return nil
 	}
 	return newViolation("StateMachineSafety", id,
-		"%s has raised the alarm CORRUPT, but no store was corrupted", raft.Name(id))
+		"%s raised the CORRUPT alarm, but no store was corrupted", raft.Name(id))
 }
 
 // IsSettled reports whether a member's state machine m is what it should be, given that of the leader at the same

@@ -234,8 +234,8 @@ func (l *lab) checkRestores() {
 func TestTitlesAreSentences(t *testing.T) {
 	withLab(t, func(l *lab) {
 		for _, c := range []struct{ move, title string }{
-			{"disk S2 fail-sync", "The next fsync of S2 will fail"},
-			{"clock S3 rate +500000ppm", "The clock of S3 runs 50% fast"},
+			{"disk S2 fail-sync", "S2's next fsync will fail"},
+			{"clock S3 rate +500000ppm", "S3's clock runs 50% fast"},
 			{"link S3 | S1 latency 5ms drop 50%", "Messages between S3 and S1 take 5ms, and 50% are lost"},
 			{"link S1 | S2 S3 latency 70ms", "Messages between S1 and each of S2 and S3 take 70ms"},
 			{"link S1 S2 | S3 S4 latency 9ms", "Messages from S1 and S2 to S3 and S4, and back, take 9ms"},

@@ -116,7 +116,7 @@ func executeAndRecover(ctx context.Context, root *cobra.Command) (err error) {
 	defer func() {
 		if p := recover(); p != nil {
 			root.PrintErrf("panic: %v\n\n%s\nCastaway has a bug: "+
-				"please report it with the command, its input and the version, %s\n", p, debug.Stack(), Version())
+				"please report it with the command, its input, and the version, %s\n", p, debug.Stack(), Version())
 			err = ExitStatus(StatusBug)
 		}
 	}()

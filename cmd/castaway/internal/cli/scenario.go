@@ -20,8 +20,8 @@ import (
 )
 
 // ScenarioHelp is the paragraph of a command's help that explains an argument SCENARIO.
-const ScenarioHelp = `SCENARIO is a file, "-" for the standard input, or the name of an example or a
-known bug. See castaway help scenario, and castaway help examples.`
+const ScenarioHelp = `SCENARIO is a file, "-" for standard input, or the name of an example or known
+bug. See "castaway help scenario" and "castaway help examples".`
 
 const scenarioSuffix = ".scenario"
 
@@ -107,7 +107,7 @@ type Selection struct{ Seed, Variant string }
 func (f *Selection) Register(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&f.Seed, "seed", "", "run once, with this `seed` instead of the scenario's")
 	cmd.Flags().StringVar(&f.Variant, "variant", "",
-		"run only this `variant` of the scenario: its name, or its number from 1")
+		"run only this `variant` of the scenario: its name, or its number (starting at 1)")
 }
 
 // Args returns the arguments with which another command selects the same run of the scenario with that name.

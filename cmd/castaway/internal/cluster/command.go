@@ -96,18 +96,18 @@ const (
 	maxMembers = action.MaxMembers
 )
 
-const help = `Test how a program copes with etcd's failures. This command serves a simulated
-etcd cluster on real ports, and injects faults such as crashes, partitions and
-lost responses. Any etcd client can connect. No data is kept.
+const help = `Test how your program handles etcd failures. This command serves a simulated
+etcd cluster on real ports and injects faults such as crashes, partitions, and
+lost responses. Any etcd client can connect, and no data is kept afterward.
 
-COMMAND is your test. It finds the cluster in the variable ETCD_ENDPOINTS. With
---seeds N, it runs N times, each time against a new cluster with another seed. A
-seed is a number that determines the random faults. Without a seed, there are no
-random faults.
+COMMAND is your test, which finds the cluster's addresses in ETCD_ENDPOINTS.
+With --seeds N, it runs N times, each time against a new cluster with different
+random faults. A seed is the number that determines those faults, so without
+one, there are no random faults.
 
-If the test fails, Castaway shrinks the failure: it reruns the test with fewer
-faults to find those that matter. Then it prints a command that repeats those
-faults. Your program runs in real time, so its timing can differ between runs.
+If the test fails, Castaway shrinks the failure by rerunning the test with fewer
+faults, then prints a command that reproduces the ones that matter. Since your
+program runs in real time, its timing can still differ between runs.
 
 Without COMMAND, the cluster runs until Ctrl-C, and you can type these commands:
 
@@ -115,11 +115,10 @@ Without COMMAND, the cluster runs until Ctrl-C, and you can type these commands:
   start-faults        end-faults        status            help
 
 FILE is a scenario that sets up the cluster and schedules faults of your choice.
-See castaway help scenario.
+See "castaway help scenario".
 
-With COMMAND, the variables CASTAWAY_SEEDS, CASTAWAY_FIRST_SEED, CASTAWAY_SHARD
-and CASTAWAY_FOR are the defaults of the flags with those names. --seed ignores
-these variables.
+With COMMAND, the variables CASTAWAY_SEEDS, CASTAWAY_FIRST_SEED, CASTAWAY_SHARD,
+and CASTAWAY_FOR set defaults for the matching flags, unless you pass --seed.
 
 Guide: docs/test/any-language.md
 
@@ -127,10 +126,10 @@ Exit status:
   0    success
   1    COMMAND failed or timed out, or an expectation in FILE does not hold
   2    invalid input: a flag, FILE, or a command to the console or the API
-  3    nothing was tested, because no run had both requests and its faults;
-       or the check of the cluster's history reached no verdict
-  4    Castaway has a bug: it panicked, or its cluster violated a guarantee of
-       etcd. A crash in the background ends it with SIGABRT (134) instead
+  3    nothing was tested (no run had both requests and its intended faults),
+       or the checker reached no verdict on the cluster's history
+  4    Castaway has a bug: it panicked, or its cluster violated one of etcd's
+       guarantees (a background crash causes SIGABRT, or 134, instead)
   5    the cluster or COMMAND can't start, or a file can't be written
   130  Ctrl-C interrupted COMMAND (143 for SIGTERM)`
 
@@ -147,10 +146,10 @@ func NewCommand() *cobra.Command {
   # Run seeds 100 to 119, without crashes or pauses.
   castaway cluster --seeds 20 --first-seed 100 --without crash,pause -- pytest tests/
 
-  # Repeat seed 3 with only its second fault.
+  # Rerun seed 3 with only its second fault.
   castaway cluster --seed 3 --faults 2 -- pytest tests/
 
-  # Serve five members, and inject faults by hand.
+  # Serve five members and inject faults by hand.
   castaway cluster --members 5`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := o.complete(cmd, args); err != nil {
@@ -173,15 +172,15 @@ func (o *options) addFlags(f *pflag.FlagSet) {
 	f.StringVar(&o.planFlags.First, "first-seed", "",
 		"start --seeds or --for at this `seed`: a number, or \"random\" (default 1, or the seed in FILE)")
 	f.StringVar(&o.planFlags.Shard, "shard", "",
-		"split the seeds among n machines, and run part `i/n`, where 0/4 is the first of four")
+		"run only part `i/n` of the seeds, to share them among n machines (0/4 is the first of four)")
 	f.StringVar(&o.planFlags.Budget, "for", "",
-		"keep starting new seeds for this `time`, such as 10m; without COMMAND, stop serving after it")
+		"keep starting new runs for this `time`, such as 10m; without COMMAND, stop serving after it")
 	f.Var(&o.only, "faults",
 		"with --seed, inject only the faults with these `numbers` from a report, such as 2,5, or \"none\"")
 	f.Var((*faultKinds)(&o.kinds.Without), "without",
-		"never inject these `kinds` of random faults, separated by commas: "+faultKinds(faults.Kinds()).join(", "))
+		"never inject these fault `kinds`, separated by commas: "+faultKinds(faults.Kinds()).join(", "))
 	f.Var((*faultKinds)(&o.kinds.With), "with",
-		"also inject these `kinds` of faults, which are off by default: "+faultKinds(faults.OnRequest()).join(", "))
+		"also inject these fault `kinds`, which are off by default: "+faultKinds(faults.OnRequest()).join(", "))
 	f.DurationVar(&o.faultsFor, "faults-for", 0,
 		"stop the random faults this `time` after they start or restart (default with COMMAND: half of --timeout)")
 	f.DurationVar(&o.timeout, "timeout", 10*time.Minute, "fail a run if COMMAND takes longer than this `time`")
@@ -189,13 +188,13 @@ func (o *options) addFlags(f *pflag.FlagSet) {
 		"shrink a failure for at most this `time`; 0 turns shrinking off")
 	f.IntVar(&o.jobs, "jobs", 1, "`number` of seeds to run in parallel")
 	f.StringVar(&o.out, "out", "",
-		"write index.html, junit.xml and failed runs to this `directory` (default with --seeds: "+defaultOut+")")
-	f.BoolVarP(&o.verbose, "verbose", "v", false, "print the output of COMMAND and the cluster's events as they happen")
+		"write index.html, junit.xml, and failed runs to this `directory` (default with --seeds: "+defaultOut+")")
+	f.BoolVarP(&o.verbose, "verbose", "v", false, "print COMMAND's output and the cluster's events as they happen")
 
 	f.IntVar(&o.members, "members", 3, "`number` of members in the cluster")
 	f.StringVar(&o.addr, "addr", "127.0.0.1", "serve etcd's API on this `address`; the control API stays on loopback")
 	f.StringVar(&o.advertiseAddr, "advertise-addr", "",
-		"`address` by which clients reach this machine (default --addr, or 127.0.0.1 for 0.0.0.0)")
+		"`address` that clients use to reach this machine (default --addr, or 127.0.0.1 for 0.0.0.0)")
 	f.Uint16Var(&o.port, "port", 0,
 		"`port` of the first member, or 0 for free ports (default 2379, with COMMAND 0)")
 	f.StringVar(&o.origins, "cors", "", "`origins` whose web pages may send requests; * means all (default none)")
@@ -207,8 +206,8 @@ func (o *options) addFlags(f *pflag.FlagSet) {
 	f.StringVar(&o.save, "save", "", "save the run to this `file`, as a scenario that replays it")
 	f.StringVar(&o.record, "record", "", "write all requests and responses to this `file`, for castaway check")
 	f.BoolVar(&o.playground, "page", false,
-		"show the cluster and its clients in the playground, to inject faults there")
-	f.BoolVar(&o.noOpen, "no-open", false, "with --page: do not open a browser")
+		"open the playground, where you can watch the cluster and inject faults")
+	f.BoolVar(&o.noOpen, "no-open", false, "with --page, don't open a browser")
 	f.Lookup("page").Hidden = !play.HasPlayground()
 	f.Lookup("no-open").Hidden = !play.HasPlayground()
 }
@@ -305,7 +304,7 @@ func (o *options) validate(isSet func(flag string) bool, hasFile bool) error {
 		{"timeout", o.timeout <= 0, "must be positive"},
 		{"faults-for", o.faultsFor <= 0, "must be positive"},
 		{"shrink-for", o.shrinkFor < 0, "must not be negative"},
-		{"without", o.kinds.IsEmpty(), "leaves no kind of fault: for a run without faults, omit --seed and --seeds"},
+		{"without", o.kinds.IsEmpty(), "excludes every fault kind: for a run without faults, omit --seed and --seeds"},
 		{"faults", hasManySeeds, "selects faults of one seed: use --seed instead of --seeds"},
 		{"faults", selectsFirstRound && !o.random, "needs --seed"},
 		{"save record page", hasManySeeds, "applies to one run: use --seed instead of --seeds"},

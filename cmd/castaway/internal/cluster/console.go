@@ -178,6 +178,6 @@ func (l *eventLog) start(out io.Writer) (flush func()) {
 
 func (l *eventLog) reportDropped(out io.Writer) {
 	if n := l.dropped.Swap(0); n > 0 {
-		printf(out, "… %d lines are omitted, because the output was not read in time\n", n)
+		printf(out, "… %d lines omitted because the output wasn't read in time\n", n)
 	}
 }

@@ -23,14 +23,14 @@ func NewEventuallyCommand() *cobra.Command {
 		Use:   "eventually [--within TIME] -- CHECK...",
 		Short: "Check that a program under castaway cluster recovers from the faults",
 		Long: `Check that your program recovers once the faults are over. Call this command
-from a test script that castaway cluster runs.
+from a test script running under castaway cluster.
 
-It ends the random faults, except for a permanent one, such as a member that
-stays isolated. Then it repeats the command CHECK until CHECK succeeds. Each
-attempt may take ten seconds.
+It ends the random faults, except for a permanent one (such as a member that
+stays isolated), and then retries the command CHECK until it succeeds. Each
+attempt can take up to ten seconds.
 
-Exit status: 0 if CHECK succeeded, 1 if it still failed after the time --within,
-2 for invalid input or outside castaway cluster.`,
+Exit status: 0 if CHECK succeeded, 1 if it was still failing when --within ran
+out, 2 for invalid input or if there's no cluster to talk to.`,
 		Example: `  # Wait until your service reports that it is healthy again.
   castaway eventually --within 30s -- curl -f http://127.0.0.1:8008/health`,
 		Args: cobra.MinimumNArgs(1),
@@ -82,7 +82,7 @@ func repeatCheck(ctx context.Context, check []string, limit time.Duration) error
 			return err
 		}
 		if time.Since(began) >= limit {
-			return fmt.Errorf("%v after the end of the transient faults, %s still ends with %s:\n%s",
+			return fmt.Errorf("%v after the transient faults ended, %s still fails with %s:\n%s",
 				limit, syntax.ShellJoin(check), failure, lastLines(string(output.Bytes()), maxPrintedLines))
 		}
 	}

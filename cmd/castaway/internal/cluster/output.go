@@ -135,7 +135,7 @@ func (s *suite) printResult(status cli.ExitStatus, err error) {
 		next = append(next, terminal.Step{Purpose: "To run it again", Command: s.repeatCommand(s.main)})
 	}
 	if s.out != "" && err == nil {
-		next = append(next, terminal.Step{Purpose: "To see it, open", Command: filepath.Join(s.out, indexFile)})
+		next = append(next, terminal.Step{Purpose: "HTML report", Command: filepath.Join(s.out, indexFile)})
 	}
 
 	text := s.formatResult(c)
@@ -175,7 +175,7 @@ func (s *suite) printPassedChecks(out *terminal.Printer, tested []*result) {
 		out.Check(c.Result, c.Text)
 	}
 	if allowedViolations > 0 {
-		out.Check(linearize.Holds, fmt.Sprintf("in %s, the cluster has violated a guarantee, as FILE expects or "+
+		out.Check(linearize.Holds, fmt.Sprintf("in %s, the cluster violated a guarantee, either as FILE expects or "+
 			"after a fault that no cluster survives", english.Count(allowedViolations, "run")))
 	}
 }
@@ -230,7 +230,7 @@ func (s *suite) formatCause(r *result) string {
 	if h := smallest.Hazard(); h != nil && smallest.HasFaults {
 		printf(&text, "\n%v", h)
 	} else if smallest.HasFaults && !s.verbose {
-		printf(&text, "\nWhat happened in the cluster (* is a fault, or its end):\n%v", smallest.Steps)
+		printf(&text, "\nWhat happened in the cluster (* marks the start or end of a fault):\n%v", smallest.Steps)
 	}
 	return text.String()
 }

@@ -56,7 +56,7 @@ func runProcess(ctx context.Context, args, env []string, output io.Writer) (fail
 	if !awaitBriefly(drained) {
 		_ = reader.Close()
 		<-drained
-		printf(output, "\ncastaway: a process left the command's process group, and is still running\n")
+		printf(output, "\ncastaway: a process left the command's process group and is still running\n")
 	}
 
 	if err != nil || cmd.ProcessState.Success() {

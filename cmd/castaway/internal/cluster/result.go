@@ -36,7 +36,7 @@ type result struct {
 	inject.Result
 	// findings are the lines that describe the check of the session. They may include Reason.
 	findings []check.Check
-	// hasAllowedViolation is set if the cluster has violated a guarantee, but FILE expects that or a fault excuses it.
+	// hasAllowedViolation is set if the cluster violated a guarantee, but FILE expects that or a fault excuses it.
 	hasAllowedViolation bool
 	// checked counts what the check of the cluster has examined, if it has found no violation.
 	checked simserver.Checked
@@ -105,17 +105,17 @@ func (s *session) check(failure string) *result {
 		r.findings = append(r.findings, checkOfCluster(r.checked))
 	case verdictIsExpected:
 		r.hasAllowedViolation = true
-		r.note("the cluster has violated a guarantee, as expected")
+		r.note("the cluster violated a guarantee, as expected")
 	case own.Verdict == seedtest.Bug && s.bug() != "":
 		r.report(seedtest.Failed,
-			fmt.Sprintf("with the injected bug %s, the cluster has violated a guarantee: %s", s.bug(), own.Reason))
+			fmt.Sprintf("with the injected bug %s, the cluster violated a guarantee: %s", s.bug(), own.Reason))
 	default:
 		r.report(own.Verdict, own.Reason)
 	}
 
 	if s.cluster.NeedsFaults.Load() && r.HasFaults && !r.HasRandomFaults {
-		r.Warning = cmp.Or(r.Warning, "no random fault happened, only those that the test chose. "+
-			"The test was too short, or has turned them off with end-faults")
+		r.Warning = cmp.Or(r.Warning, "no random fault happened, only the test's own faults. "+
+			"Either the test was too short or it turned random faults off with end-faults")
 	}
 	if !r.hasClients() {
 		r.report(seedtest.Untested, simserver.ErrNoRequests.Error())
@@ -133,7 +133,7 @@ func checkOfCluster(checked simserver.Checked) check.Check {
 		text := checked.Qualify("in the cluster, " + linearize.NothingToCheck)
 		return check.Check{Result: linearize.NotChecked, Text: text}
 	}
-	text := "the cluster itself has kept its guarantees in " + checked.String()
+	text := "the cluster itself kept its guarantees in " + checked.String()
 	return check.Check{Result: linearize.Holds, Text: text}
 }
 

@@ -261,18 +261,18 @@ func (s *session) close() {
 
 // commandHelp is the output of the command help.
 const commandHelp = `  isolate leader, partition S1 | S2       partition the network; heal undoes it
-  crash S1, kill S1, restart              a crash loses unsynced data, a kill does not
+  crash S1, kill S1, restart              a crash loses unsynced data, but a kill doesn't
   pause S1, resume                        stop a process for a while
   transfer S2                             transfer leadership
   members add S4 remove S1                replace a member
-  disk S1 slow 100, disk S1 full 0B       also fail-sync, lose-sync and repair
+  disk S1 slow 100, disk S1 full 0B       also fail-sync, lose-sync, and repair
   pause client c1 5s, disconnect c1       c1 is the first connection
   partition client c1 S2                  c1 can't reach S2; partition client all cuts off every client
-  blackhole c1                            c1's connection is dead, but stays open
+  blackhole c1                            c1's connection is dead but stays open
   when op-arrived of put drop response    the next put takes effect, but its response is lost
   compact                                 discard all old revisions
-  expire-tokens, expire-tokens S2         all members, or some, refuse the tokens issued so far
+  expire-tokens, expire-tokens S2         make all members, or some, reject existing auth tokens
   start-faults                            start random faults
   end-transient-faults                    end the random faults, except for one that never heals
-  end-faults                              stop random faults, and end all faults
+  end-faults                              end all faults and stop injecting random ones
   status, quit`

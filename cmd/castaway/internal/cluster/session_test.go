@@ -132,7 +132,7 @@ func TestSessionStatus(t *testing.T) {
 		want                      cli.ExitStatus
 		finding                   string
 	}{
-		{name: "healthy", puts: 3, want: cli.StatusOK, finding: "ok    the cluster itself has kept"},
+		{name: "healthy", puts: 3, want: cli.StatusOK, finding: "ok    the cluster itself kept"},
 		{name: "no client", want: cli.StatusUndecided, finding: "nothing was tested"},
 		{name: "only the console's client", console: "client you put a 1", want: cli.StatusUndecided},
 		{name: "only the file's clients", args: "FILE", file: "client a register r\nrun 1s", want: cli.StatusUndecided},

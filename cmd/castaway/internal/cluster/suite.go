@@ -23,7 +23,7 @@ import (
 )
 
 // realTimeNotice is part of every report of a failure under random faults.
-const realTimeNotice = "Runs are in real time: a seed repeats the faults, but not how they interleave with the " +
+const realTimeNotice = "Runs use real time, so a seed reproduces the faults but not how they interleave with the " +
 	"program's requests."
 
 // program runs against the cluster of a session. It returns how it has failed, such as "exit status 1", or "". If ctx
@@ -93,7 +93,7 @@ func (s *suite) warnOfStorm(ctx context.Context, passed []*result) {
 	const shrinkTime = 0
 	keepNoFiles := func(*result) string { return "" }
 	inject.WarnOfStorm(passed, shrinkTime, func(r *result, none seedtest.Selection) *result {
-		s.printer.printf("Seed %d runs again without faults, to tell a storm from a busy program.\n", r.Seed)
+		s.printer.printf("Rerunning seed %d without faults to tell a request storm from a busy program.\n", r.Seed)
 		return s.runTrial(ctx, trial{r.Seed, none}, "--faults none", keepNoFiles)
 	})
 }
@@ -287,7 +287,7 @@ func (s *suite) runProgram(ctx context.Context, session *session, label string) 
 	if timedOut {
 		failure = fmt.Sprint("the test command timed out after ", s.timeout)
 		if wasInjecting {
-			failure += ", while random faults were still on: it may only need a longer --timeout"
+			failure += ", while random faults were still on: it might just need a longer --timeout"
 		}
 	} else if failure != "" {
 		failure = "the test command ended with " + failure

@@ -28,12 +28,12 @@ type tlsOptions struct {
 }
 
 func (t *tlsOptions) addFlags(f *pflag.FlagSet) {
-	f.BoolVar(&t.Auto, "auto-tls", false, "serve TLS with generated certificates, and pass their paths to clients")
+	f.BoolVar(&t.Auto, "auto-tls", false, "serve TLS with generated certificates and pass their paths to clients")
 	f.BoolVar(&t.ClientCertAuth, "client-cert-auth", false,
-		"require a client certificate, and use its common name as the user")
+		"require a client certificate and use its common name as the user name")
 	f.StringVar(&t.CertFile, "cert-file", "", "serve TLS with the certificate in this `file`")
 	f.StringVar(&t.KeyFile, "key-file", "", "`file` with the private key for --cert-file")
-	f.StringVar(&t.CAFile, "trusted-ca-file", "", "require a client certificate that is signed by a CA in this `file`")
+	f.StringVar(&t.CAFile, "trusted-ca-file", "", "require a client certificate signed by a CA in this `file`")
 }
 
 func (t *tlsOptions) hasFiles() bool { return t.CertFile != "" || t.KeyFile != "" || t.CAFile != "" }
@@ -41,9 +41,9 @@ func (t *tlsOptions) hasFiles() bool { return t.CertFile != "" || t.KeyFile != "
 func (t *tlsOptions) validate() error {
 	switch {
 	case t.Auto && t.hasFiles():
-		return errors.New("--auto-tls generates all certificates: omit --cert-file, --key-file and --trusted-ca-file")
+		return errors.New("--auto-tls generates all certificates: omit --cert-file, --key-file, and --trusted-ca-file")
 	case t.ClientCertAuth && !t.Auto && !t.hasFiles():
-		return errors.New("--client-cert-auth needs --auto-tls, or --cert-file, --key-file and --trusted-ca-file")
+		return errors.New("--client-cert-auth needs --auto-tls, or --cert-file, --key-file, and --trusted-ca-file")
 	}
 	return nil
 }

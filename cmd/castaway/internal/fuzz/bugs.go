@@ -24,12 +24,12 @@ import (
 func newBugsCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "bugs [NAME]",
-		Short: "List known bugs of Raft and etcd, or describe one",
-		Long: `List the known bugs of Raft and etcd that the simulator can reproduce, grouped by
-their symptoms. With NAME, describe that bug, and where it has occurred.
+		Short: "List known Raft and etcd bugs, or describe one",
+		Long: `List the known Raft and etcd bugs that the simulator can reproduce, grouped by
+symptom. With NAME, describe that bug and where it has occurred.
 
-Each bug has a scenario of the same name, for castaway run and other commands.
-To inject a bug into a scenario of your own, add the line "bug NAME".
+Each bug has a scenario of the same name, which you can pass to castaway run and
+other commands. To inject a bug into your own scenario, add the line "bug NAME".
 
 Guide: docs/learn/examples.md`,
 		Example: `  castaway bugs
@@ -78,7 +78,7 @@ func printBug(out *terminal.Printer, b *bugs.Bug) {
 	out.Break()
 	out.Textf("It violates %s, which requires: “%s”", b.Violates, check.Meaning(b.Violates))
 	if b.BeyondModel {
-		out.Text("It is beyond the fault model: a correct Raft does not survive it either.")
+		out.Text("It is beyond the fault model: even a correct Raft can't survive it.")
 	}
 	out.Text(b.Note)
 
@@ -98,7 +98,7 @@ func newShowBugCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:     "show NAME",
 		Short:   "Print the scenario that shows a bug",
-		Long:    `Print the scenario that triggers a known bug, for example in order to edit it.`,
+		Long:    `Print the scenario that triggers a known bug so that you can read or edit it.`,
 		Example: `  castaway bugs show commit-old-term > bug.scenario`,
 		Args:    cli.ArgCount(1, 1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -123,12 +123,11 @@ func newChallengeCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "challenge NAME",
 		Short: "Print an exercise: a cluster with a hidden bug",
-		Long: `Make homework from a known bug. The command prints a scenario that has no
-faults, and hides the bug under a code name. Students must find faults that make
-the cluster violate a safety property.
+		Long: `Turn a known bug into homework. This command prints a scenario that contains the
+bug, hidden under a code name, but no faults. Students have to find faults that
+make the cluster violate a safety property.
 
-The command refuses a bug that is too easy, because a generic series of faults
-exposes it.`,
+A bug is rejected as too easy if a generic series of faults exposes it.`,
 		Example: `  # Create the exercise, make a link for the students, and grade their runs.
   castaway bugs challenge commit-old-term > challenge.scenario
   castaway link challenge.scenario

@@ -64,7 +64,7 @@ func shardFile(s campaign.Shard) string { return fmt.Sprintf("shard-%d-of-%d.jso
 func (d *campaignDir) lock() error {
 	d.fileLock = flock.New(d.path, flock.SetFlag(os.O_RDONLY))
 	if locked, err := d.fileLock.TryLock(); err == nil && !locked {
-		return cli.Failure(fmt.Errorf("%s: another castaway fuzz uses this directory: "+
+		return cli.Failure(fmt.Errorf("%s: another castaway fuzz is using this directory: "+
 			"wait until it ends, or use another --out", d.path))
 	}
 	return nil

@@ -54,17 +54,17 @@ func newFuzzCommand() *cobra.Command {
 		Long: `Search for bugs in Castaway's own Raft and store. To test a program that uses
 etcd, see castaway cluster instead.
 
-The fuzzer simulates clusters with random clients and faults, and checks
-properties such as "a term has at most one leader". If a run violates one, the
-fuzzer shrinks the run: it removes what the failure does not need, and prints a
-short scenario.
+The fuzzer simulates clusters with random clients and faults, checking
+properties such as "a term has at most one leader". When a run violates one, the
+fuzzer shrinks it by removing everything the failure doesn't need, and prints
+the result as a short scenario.
 
-With --out, the search is saved, and the same command resumes it. The report
-campaign.html in that directory shows what was found, and which faults and
+With --out, the search is saved so that the same command can resume it. Open
+campaign.html in that directory to see what was found and which faults and
 events were covered.
 
-The variables CASTAWAY_SEEDS, CASTAWAY_FIRST_SEED, CASTAWAY_SHARD and
-CASTAWAY_FOR are the defaults of the flags with those names.
+The variables CASTAWAY_SEEDS, CASTAWAY_FIRST_SEED, CASTAWAY_SHARD, and
+CASTAWAY_FOR set defaults for the matching flags.
 
 Guide: docs/test/fuzz.md
 
@@ -77,7 +77,7 @@ Exit status:
 		Example: `  # Watch the fuzzer find a known bug.
   castaway fuzz --bug quorum-miscounted --for 1m
 
-  # Search for ten minutes, and save the results.
+  # Search for ten minutes and save the results.
   castaway fuzz --for 10m --out campaign`,
 		Args: cli.ArgCount(0, 0),
 		RunE: func(cmd *cobra.Command, _ []string) error { return separateFailures(cmd, runFuzz(cmd, &flags)) },
@@ -87,7 +87,7 @@ Exit status:
 	f.StringVar(&flags.profile, "profile", "everything",
 		"`name` of the set of faults and clients to use: "+strings.Join(profileNames(), ", "))
 	f.StringVar(&flags.bug, "bug", "",
-		"inject this `bug`, and stop when it is found: a name from castaway bugs, or a "+
+		"inject this `bug` and stop when it is found: a name from castaway bugs, or a "+
 			"changed rule such as 'rule quorum votes >= 2'")
 	f.StringVar(&flags.planFlags.Budget, "for", "", "stop after this `time`, such as 10m (default: when interrupted)")
 	f.StringVar(&flags.planFlags.Count, "seeds", "", "stop after this `number` of runs")
@@ -96,16 +96,16 @@ Exit status:
 	f.StringVar(&flags.report, "report", "", "write an HTML report to this `file` (default: "+reportFile+" in --out)")
 	f.DurationVar(&flags.saveEvery, "save-every", 10*time.Second, "with --out, save the state at this `interval`")
 	f.StringVar(&flags.planFlags.Shard, "shard", "",
-		"split the search among n machines, and run part `i/n`, where 0/4 is the first of four")
+		"run only part `i/n` of the search, to share it among n machines (0/4 is the first of four)")
 	f.StringVar(&flags.planFlags.First, "first-seed", "",
 		"generate all runs from this `seed`: a number, or \"random\" for new runs each time (default 0)")
-	f.StringVar(&flags.planFlags.First, "seed", "", "generate all runs from this `seed`, the same as --first-seed")
+	f.StringVar(&flags.planFlags.First, "seed", "", "generate all runs from this `seed` (same as --first-seed)")
 	f.IntVar(&flags.maxShrinkRuns, "shrink-runs", 20_000, "shrink each failure for at most this `number` of runs")
 	f.IntVar(&flags.crossCheck, "cross-check", campaign.DefaultCrossCheckEvery,
 		"also check every `n`-th run with porcupine, an independent checker; 0 turns that off")
 	f.BoolVar(&flags.json, "json", false, "print only the summary, as JSON with all findings")
-	f.BoolVar(&flags.quiet, "quiet", false, "do not show progress")
-	f.BoolVarP(&flags.verbose, "verbose", "v", false, "also print the speed and the coverage of the search")
+	f.BoolVar(&flags.quiet, "quiet", false, "don't show progress")
+	f.BoolVarP(&flags.verbose, "verbose", "v", false, "also print the search's speed and coverage")
 	cmd.MarkFlagsMutuallyExclusive("seed", "first-seed")
 	cmd.AddCommand(newFuzzMergeCommand(), newFuzzShrinkCommand(), newFuzzScoreCommand())
 	return cmd

@@ -25,10 +25,10 @@ func newFuzzMergeCommand() *cobra.Command {
 		Use:   "merge DIR…",
 		Short: "Combine the results of a search on several machines",
 		Long: `Combine the results of a search that was split with castaway fuzz --shard. Each
-DIR is the --out directory of one part, or shard.
+DIR is the --out directory of one shard.
 
-Exit status: 1 if a property was violated. Otherwise 3 if a shard is missing,
-unfinished or from another version of Castaway, and 0 if all are complete.`,
+Exit status: 1 if a property was violated. Otherwise, 3 if a shard is missing,
+unfinished, or from another version of Castaway, and 0 if all are complete.`,
 		Example: `  castaway fuzz --seeds 20 --shard 0/2 --out shard-0
   castaway fuzz --seeds 20 --shard 1/2 --out shard-1
   castaway fuzz merge shard-0 shard-1 --out all`,
@@ -39,7 +39,7 @@ unfinished or from another version of Castaway, and 0 if all are complete.`,
 	}
 
 	cmd.Flags().BoolVar(&asJSON, "json", false, "print the result as JSON")
-	cmd.Flags().StringVar(&outDir, "out", "", "write the saved runs of all shards, and a report, to this `directory`")
+	cmd.Flags().StringVar(&outDir, "out", "", "write a report and every shard's saved runs to this `directory`")
 	return cmd
 }
 
@@ -75,7 +75,7 @@ func runMerge(cmd *cobra.Command, dirs []string, outDir string, asJSON bool) err
 		}
 		return out.Conclude(cli.ErrCheckFailed, text, next...)
 	case len(total.Incomplete) > 0:
-		text = "the search is incomplete: run the missing shards, and merge again"
+		text = "the search is incomplete: run the missing shards and merge again"
 		return out.Conclude(cli.ErrUndecided, text, next...)
 	default:
 		return out.Conclude(nil, text, next...)
@@ -147,7 +147,7 @@ func mergeShard(total *campaign.Total, stateFile string, fileByShard map[string]
 		return nil
 	}
 	if errors.Is(err, errDamaged) {
-		return fmt.Errorf("%w: move it away to add up the others", err)
+		return fmt.Errorf("%w: move it away to merge the others", err)
 	}
 	if err != nil {
 		return cli.Failure(err)

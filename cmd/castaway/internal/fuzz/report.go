@@ -202,7 +202,7 @@ func writeRuns(w *markup.Writer, list []listedFinding) {
 		return
 	}
 
-	w.Printf("<details><summary>Runs as they were generated (%d)</summary><ul>\n", len(whole))
+	w.Printf("<details><summary>Runs before shrinking (%d)</summary><ul>\n", len(whole))
 	for _, f := range whole {
 		w.Printf("<li>%s</li>\n", f.links())
 	}
@@ -239,8 +239,8 @@ func (r *campaignReport) writeCoverage(w *markup.Writer) {
 	x := func(runs int) string { return formatPercent(math.Log(float64(runs)) / math.Log(float64(maxRuns))) }
 	y := func(features int) string { return formatPercent(1 - float64(features)/float64(top)) }
 
-	w.Printf(`<h2>Coverage</h2><p class="soft">Features reached, by the number of runs on a logarithmic scale. ` +
-		"A feature is a kind of event at a member in some role, or two in a row.")
+	w.Printf(`<h2>Coverage</h2><p class="soft">Features reached as the number of runs grows (logarithmic scale). ` +
+		"A feature is an event kind combined with the member's role, or two such events in a row.")
 	if n := len(r.total.Shards); n > maxCurves {
 		w.Printf(" The curves are the first %d of %d shards.", maxCurves, n)
 	} else if n > 1 {
@@ -299,7 +299,7 @@ var topics = []struct {
 
 // writeNeverReached lists what a run can contain, but none did.
 func (r *campaignReport) writeNeverReached(w *markup.Writer) {
-	w.Printf(`<h2>Never reached</h2><p class="soft">The simulator knows these, but no run contained them, ` +
+	w.Printf(`<h2>Never reached</h2><p class="soft">These never occurred in any run, ` +
 		`so the campaign says nothing about them.</p><dl class="never">` + "\n")
 	isEmpty := true
 	for _, t := range topics {
@@ -351,7 +351,7 @@ func (r *campaignReport) writeImpossible(w *markup.Writer) {
 
 // writeCounts writes a table for each topic, with a bar for the share of runs.
 func (r *campaignReport) writeCounts(w *markup.Writer) {
-	w.Printf(`<h2>What occurred</h2><p class="soft">In how many runs, and how many times in all. What occurred in ` +
+	w.Printf(`<h2>What occurred</h2><p class="soft">The number of runs and the total count for each. Anything in ` +
 		`fewer than 1%% of the runs is <b class="rare">rare</b>.</p><div class="topics">` + "\n")
 	for _, t := range topics {
 		rows := slices.DeleteFunc(r.total.Counts.Rows(t.topic), func(row campaign.Row) bool { return row.Runs == 0 })

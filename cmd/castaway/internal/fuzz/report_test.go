@@ -72,7 +72,7 @@ func TestReportContents(t *testing.T) {
 func TestReportImpossible(t *testing.T) {
 	total := campaign.Total{Runs: 5, Counts: campaign.Counts{"cause/no-client": {Runs: 2, Times: 2}}}
 	before, after, _ := strings.Cut((&campaignReport{total: &total}).render(), "<h2>Impossible</h2>")
-	for _, text := range []string{"<span>AppendEntries of the same term to a leader</span>", "a term has one leader", "occurred in 2 of the runs"} {
+	for _, text := range []string{"<span>AppendEntries of the same term to a leader</span>", "each term has at most one leader", "occurred in 2 of the runs"} {
 		if strings.Contains(before, text) || strings.Count(after, text) != 1 {
 			t.Errorf("%q must occur once, under Impossible", text)
 		}

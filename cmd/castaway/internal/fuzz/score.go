@@ -32,14 +32,14 @@ func newFuzzScoreCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "score",
 		Short: "Measure how fast each known bug is found",
-		Long: `Measure how good the fuzzer is, for example after you changed it. The command
-injects each known bug, and searches for it several times, on one core and with
-all kinds of faults. A bug counts as found if a run fails with the bug and
+		Long: `Measure how well the fuzzer finds bugs, for example after you've changed it.
+This command injects each known bug and searches for it several times, using one
+core and every fault kind. A bug counts as found if a run fails with the bug and
 passes without it. If the first three searches miss a bug, the rest are skipped.
 
-The table shows how many searches found each bug, and which property it violated
-most often. It also has the medians of the runs, the CPU seconds, and the lines
-of the shrunk scenario.`,
+The table shows how many searches found each bug and which property it violated
+most often, along with the median number of runs, CPU seconds, and lines in the
+shrunk scenario.`,
 		Example: `  castaway fuzz score --bug quorum-miscounted --starts 3`,
 		Args:    cli.ArgCount(0, 0),
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -49,7 +49,7 @@ of the shrunk scenario.`,
 				}
 			}
 			if s.starts < 1 || s.limit <= 0 || s.maxShrinkRuns < 0 {
-				return fmt.Errorf("--starts, --for and --shrink-runs: expected positive numbers")
+				return fmt.Errorf("--starts, --for, and --shrink-runs: expected positive numbers")
 			}
 			return s.printTable(cmd)
 		},

@@ -290,7 +290,7 @@ func (s *search) printFinding(f *reportedFinding, shrinkRuns int) error {
 
 	heading := fmt.Sprintf("Run %d violates %s. Shrunk to %s", f.Run, f.Property, english.Count(f.Lines, "line"))
 	if f.File != "" {
-		heading += ", and saved as " + f.File
+		heading += " and saved as " + f.File
 	}
 	if s.flags.verbose {
 		heading += fmt.Sprintf(" (shard %d/%d, %s to shrink)", f.Shard, f.Shards, english.Count(shrinkRuns, "run"))

@@ -36,14 +36,14 @@ func newFuzzShrinkCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "shrink SCENARIO",
 		Short: "Shrink a scenario that violates a property",
-		Long: `Make a failing scenario easier to understand. The command searches for the
-smallest scenario that violates the same property, and prints it with comments
-on what happens. Ctrl-C prints the smallest scenario so far.
+		Long: `Make a failing scenario easier to understand. This command searches for the
+smallest scenario that violates the same property and prints it with comments
+explaining what happens. Press Ctrl-C to get the smallest one found so far.
 
 ` + cli.ScenarioHelp + `
 
-For NAME.scenario, the command also writes NAME-shrunk.scenario, and a report
-with diagrams to NAME-shrunk.html. For "-", it writes files only with --save.`,
+Given NAME.scenario, it also writes NAME-shrunk.scenario and a report with
+diagrams, NAME-shrunk.html. Given "-", it writes files only if you pass --save.`,
 		Example: `  # Write small.scenario and small.html.
   castaway fuzz shrink commit-old-term --save small.scenario`,
 		Args: cli.ArgCount(1, 1),
@@ -55,7 +55,7 @@ with diagrams to NAME-shrunk.html. For "-", it writes files only with --save.`,
 	f.IntVar(&flags.maxRuns, "shrink-runs", 20_000, "stop after this `number` of runs")
 	f.StringVar(&flags.save, "save", "",
 		"save the scenario to this `file`, and the report next to it; \"-\" writes no files")
-	f.BoolVar(&flags.quiet, "quiet", false, "do not show progress")
+	f.BoolVar(&flags.quiet, "quiet", false, "don't show progress")
 	return cmd
 }
 

@@ -26,7 +26,7 @@ func printChecks(out *terminal.Printer, t *campaign.Total) {
 		passed -= n
 	}
 	if passed > 0 {
-		out.Check(linearize.Holds, fmt.Sprintf("in %s, %s, linearizability and the other guarantees to clients",
+		out.Check(linearize.Holds, fmt.Sprintf("in %s, %s, linearizability, and the other client guarantees",
 			english.Count(passed, "run"), check.SafetyProperties))
 	}
 	if n := t.CrossChecks.Agreed; n > 0 {
@@ -104,9 +104,9 @@ func (s *search) printDetails(t *campaign.Total) {
 	seconds := time.Since(s.started).Seconds()
 	c := t.CrossChecks
 	s.out.Break()
-	s.out.Textf("This process made %s in %.1f s, or %.0f per second.",
+	s.out.Textf("This process finished %s in %.1f s, or %.0f per second.",
 		english.Count(s.runs, "run"), seconds, float64(s.runs)/seconds)
-	s.out.Textf("The campaign has %s, and has covered %s.",
+	s.out.Textf("The campaign has %s and has covered %s.",
 		english.Count(t.Campaigns, "shard"), english.Count(t.Features, "feature"))
 	s.out.Textf("Porcupine: %d agreed, %d disagreed, %d out of budget, %d not compared.",
 		c.Agreed, c.Disagreed, c.OutOfBudget, c.NotCompared)
@@ -155,7 +155,7 @@ func (s *search) conclude(t *campaign.Total, report string, interruption error) 
 }
 
 func reportStep(path string) terminal.Step {
-	return terminal.Step{Purpose: "To see the whole search, open", Command: path}
+	return terminal.Step{Purpose: "HTML report", Command: path}
 }
 
 // steps returns the commands that show a finding. If it has no file, they first save it.
@@ -172,9 +172,9 @@ func (f *reportedFinding) steps() (steps []terminal.Step) {
 	case fuzz.CheckersAgree:
 		return append(steps, terminal.Castaway("To see the results of both checkers", "run", file))
 	case fuzz.ClonesAreIndependent:
-		return append(steps, terminal.Castaway("To repeat it", "run", "--clones", file))
+		return append(steps, terminal.Castaway("To reproduce", "run", "--clones", file))
 	}
-	steps = append(steps, terminal.Castaway("To repeat it", "run", file))
+	steps = append(steps, terminal.Castaway("To reproduce", "run", file))
 	return append(steps, play.Steps("To watch it", []string{file})...)
 }
 

@@ -33,37 +33,37 @@ func newGradeCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "grade LESSON SUBMISSION…",
 		Short: "Grade students' submissions for a lesson",
-		Long: `Grade homework from the playground. The command checks what each student handed
-in, and prints CSV with a row per student. The column "goals" counts the goals
-that the student reached, and "reason" says what is missing.
+		Long: `Grade homework from the playground. This command checks what each student
+submitted and prints CSV with one row per student. The "goals" column counts the
+goals that the student reached, and "reason" explains what's missing.
 
-LESSON is the assignment. It is one of these:
+LESSON is the assignment, which can be any of these:
 
   The number or name of a Raft lesson
       Students submit a link or a scenario. The goal is a run in which a client
-      gets a wrong response or none, and which the lesson's rule would fix.
+      gets a wrong response (or none), and which the lesson's rule would fix.
   A scenario file with goals
       Students submit a link or a scenario. They must not change the members,
-      rules, bug, seed, clients or goals.
+      rules, bug, seed, clients, or goals.
   A name from castaway exercises, or a .task file
-      Students submit the answer that they download from the exercise's page.
-      The answer must be correct for every order of the clients' requests.
-  "rules", for the page Write Figure 2
-      Students submit the page's link, or "rule" statements. Each rule that
-      agrees with the Raft paper is a goal. To assign only some of the rules,
-      list them: rules:up-to-date,quorum.
+      Students submit the answer they downloaded from the exercise's page. It
+      must be correct for every order of the clients' requests.
+  "rules", for the Write Figure 2 page
+      Students submit the page's link or "rule" statements. Each rule that
+      agrees with the Raft paper counts as a goal. To assign only some of the
+      rules, list them, as in rules:up-to-date,quorum.
   "logs", for a table of logs
-      Students say who can win and which entries are safe, and submit the page's
-      link. These are two goals.
+      Students mark who can win an election and which entries are safe (one goal
+      each), then submit the page's link.
 
 SUBMISSION is one student's file, or a directory with a file or folder for each
 student. The name of that file or folder is the student's ID. You can also pass
 a form's CSV export, which needs a column with a heading such as "ID", "Student
 ID", or "Email".
 
-If a student hands in several answers, the best one counts (except for "logs",
+If a student submits several answers, the best one counts (except for "logs",
 where that would reward guessing). If a submission can't be read or might be
-somebody else's, the column "all" says "review".
+somebody else's, the "all" column says "review".
 
 Guide: docs/teach/homework.md
 
@@ -72,7 +72,7 @@ for invalid input.`,
 		Example: `  # Grade lesson 7.
   castaway grade 7 submissions/ > results.csv
 
-  # Give each student a link with a seed of their own, and grade with those seeds.
+  # Give each student a link with their own seed, then grade with those seeds.
   castaway grade 7 --seed-from-id --links --base https://example.org/lessons.html anna ben
   castaway grade 7 --seed-from-id submissions/ > results.csv`,
 		Args: cli.ArgCount(2, -1),

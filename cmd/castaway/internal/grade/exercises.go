@@ -18,8 +18,8 @@ func newExercisesCommand() *cobra.Command {
 		Short: "List the compare-and-swap exercises, or print one to edit",
 		Long: `List the playground's lessons and exercises on compare-and-swap.
 
-With NAME, print the task file that defines that exercise. Edit the file to make
-an exercise of your own, and check your students' answers with castaway grade.
+With NAME, print the task file that defines that exercise. You can edit it to
+make your own exercise, then check your students' answers with castaway grade.
 
 Guide: docs/teach/exercises.md`,
 		Example: `  castaway exercises

@@ -39,20 +39,20 @@ func newCheckCommand() *cobra.Command {
 		Use:   "check [FILE…]",
 		Short: "Check a recorded history for linearizability",
 		Long: `Check whether a database gave its clients consistent responses. FILE is a
-history: a record of all requests and responses. The history is linearizable if
+history, a record of all requests and responses. A history is linearizable if
 each request appears to take effect at one instant between its call and its
-return. If it is not, the output names the operations that conflict.
+return. If it isn't, the output lists the operations that conflict.
 
-FILE can hold JSON lines, Jepsen's EDN or a Jepsen log. It can also be a report
-directory of etcd's robustness tests. Without FILE, or with "-", the command
-reads the standard input. To try the command, use the name of an example instead
-of a file: ` + syntax.OneOf(ExampleNames()) + `.
+FILE can contain JSON lines, Jepsen's EDN, or a Jepsen log, or it can be a
+report directory from etcd's robustness tests. Without FILE, or with "-", the
+history is read from standard input. To try it out, name an example instead of
+a file: ` + syntax.OneOf(ExampleNames()) + `.
 
-Every field of the history is used or refused, unless it's known to be harmless.
-If the verdict rests on an assumption about the input, the output states it.
+The checker never silently drops a field that could matter: it either uses the
+field, refuses the file, or tells you what it assumed.
 
-The checker searches for a valid order of the operations. If the search takes
-too many steps, the verdict is "undecided". That can take half a minute.
+If the search for a valid order of operations takes too many steps, the verdict
+is "undecided". Reaching that limit can take half a minute.
 
 Guide: docs/test/histories.md
 
@@ -61,7 +61,7 @@ input, 3 if one is undecided.`,
 		Example: `  # Find a stale read.
   castaway check stale
 
-  # Check a history from Jepsen, and draw it.
+  # Check a history from Jepsen and draw it.
   castaway check lost --report history.html`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 0 {
@@ -87,12 +87,12 @@ input, 3 if one is undecided.`,
 	f.DurationVar(&flags.timeout, "timeout", 0, "give up after this `time`, such as 30s (default: no limit)")
 	f.Int64Var(&flags.steps, "steps", 0,
 		"give up a search after this `number` of steps; unlike --timeout, this gives the same verdict on every machine")
-	f.StringVar(&flags.report, "report", "", "also write the verdict and a picture of the history to this HTML `file`")
+	f.StringVar(&flags.report, "report", "", "also write the verdict and a diagram of the history to this HTML `file`")
 	f.BoolVar(&flags.independent, "independent", false,
 		"read each value as a pair [key value], as Jepsen's independent generators write it")
 	f.BoolVar(&flags.json, "json", false, "print each verdict as a JSON object")
-	f.BoolVar(&flags.quiet, "quiet", false, "do not show progress")
-	f.BoolVarP(&flags.verbose, "verbose", "v", false, "also say which algorithm has reached the verdict")
+	f.BoolVar(&flags.quiet, "quiet", false, "don't show progress")
+	f.BoolVarP(&flags.verbose, "verbose", "v", false, "also print which algorithm reached the verdict")
 	return cmd
 }
 

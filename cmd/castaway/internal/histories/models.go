@@ -80,7 +80,7 @@ func (c *fileChecker) checkEntries(file history.File) (*findings, error) {
 
 	if hasStoppedClock(file.Entries) {
 		f.unconstrained = "all timestamps are equal, so even a stale read would pass: " +
-			"take them from a finer clock, or from a counter that all clients share"
+			"take them from a finer clock or from a counter that all clients share"
 	}
 	return f, err
 }

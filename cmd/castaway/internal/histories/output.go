@@ -126,7 +126,7 @@ func (c *fileChecker) printText(e *linearize.Explanation) {
 		case p.Result == linearize.Violated && p.Reason != e.Reason:
 			out.Check(p.Result, escape.Line(terminal.ShortenValues(p.String())))
 		default: // the guarantee holds, or its reason was printed as e.Reason
-			out.Check(p.Result, string(p.Name))
+			out.Check(p.Result, p.Name.Describe())
 		}
 	}
 }
@@ -194,11 +194,11 @@ func conclude(out *terminal.Printer, verdicts []fileResult, flags *checkFlags, o
 
 	switch {
 	case flags.report != "":
-		return out.Conclude(status, text, terminal.Step{Purpose: "To see it, open", Command: flags.report})
+		return out.Conclude(status, text, terminal.Step{Purpose: "HTML report", Command: flags.report})
 	case status == nil:
 		return out.Conclude(nil, text)
 	}
-	purpose := "To see it" + english.Plural(len(worst), "", ", for the first")
+	purpose := "For a diagram" + english.Plural(len(worst), "", " of the first")
 	args := slices.Concat([]string{first.name}, options, []string{"--report", "history.html"})
 	return out.Conclude(status, text, terminal.OnInput(purpose, "check", args...))
 }

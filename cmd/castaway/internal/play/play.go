@@ -74,10 +74,9 @@ func newPlayCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "play [SCENARIO]",
 		Short: "Serve the playground and open it in a browser",
-		Long: `Open the playground in your browser. There you can watch a simulated Raft
-cluster, break it, and take the lessons. The command serves it until Ctrl-C.
-
-Given a scenario, the playground starts with that run.
+		Long: `Open the playground in your browser, where you can watch a simulated Raft
+cluster, break it, and take the lessons. The playground is served until you
+press Ctrl-C. If you name a scenario, it opens with that run.
 
 ` + cli.ScenarioHelp + `
 
@@ -117,7 +116,7 @@ for invalid input.`,
 
 	cmd.Flags().StringVar(&p.addr, "addr", "127.0.0.1", "listen on this `address`; 0.0.0.0 lets other machines connect")
 	cmd.Flags().Uint16Var(&p.port, "port", DefaultPort, "listen on this `port`; 0 selects a free one")
-	cmd.Flags().BoolVar(&p.noOpen, "no-open", false, "do not open a browser")
+	cmd.Flags().BoolVar(&p.noOpen, "no-open", false, "don't open a browser")
 	selection.Register(cmd)
 	return cmd
 }

@@ -144,7 +144,7 @@ func (s staticSite) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 
 	body, err := file.negotiate(r, h)
 	if err != nil {
-		http.Error(w, "this file is damaged: build castaway again", http.StatusInternalServerError)
+		http.Error(w, "this file is damaged: rebuild castaway", http.StatusInternalServerError)
 		return
 	}
 

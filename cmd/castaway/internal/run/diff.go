@@ -48,9 +48,9 @@ func newDiffCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "diff SCENARIO SCENARIO",
 		Short: "Print the first difference between the runs of two scenarios",
-		Long: `Find out where a change to a scenario first affects its run. The command runs
-both scenarios, and prints the first event that differs. It stops at the end of
-the shorter run, and does not check the runs.
+		Long: `Find out where a change to a scenario first affects its run. This command runs
+both scenarios and prints the first event that differs. It stops at the end of
+the shorter run and doesn't check either one for violations.
 
 ` + cli.ScenarioHelp + `
 
@@ -132,7 +132,7 @@ func formatEvents(d compare.Difference) [2]string {
 		return short
 	}
 	if left == right {
-		return [2]string{short[0], short[1] + ", but with other contents, which castaway run --json shows"}
+		return [2]string{short[0], short[1] + ", but with different contents (see castaway run --json)"}
 	}
 
 	const context = 20

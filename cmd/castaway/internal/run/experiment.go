@@ -35,14 +35,14 @@ type experimentFlags struct {
 func (e *experimentFlags) register(cmd *cobra.Command) {
 	e.selection.Register(cmd)
 	f := cmd.Flags()
-	f.StringVar(&e.plan.Count, "seeds", "", "run this `number` of seeds for each variant, and print statistics")
-	f.StringVar(&e.plan.Budget, "for", "", "keep starting new seeds for this `time`, such as 1m, and print statistics")
+	f.StringVar(&e.plan.Count, "seeds", "", "run this `number` of seeds for each variant and print statistics")
+	f.StringVar(&e.plan.Budget, "for", "", "keep starting new runs for this `time`, such as 1m, and print statistics")
 	f.StringVar(&e.plan.First, "first-seed", "",
 		"start --seeds or --for at this `seed`: a number, or \"random\" (default 1)")
 	f.StringVar(&e.plan.Shard, "shard", "",
-		"split the seeds among n machines, and run part `i/n`, where 0/4 is the first of four")
+		"run only part `i/n` of the seeds, to share them among n machines (0/4 is the first of four)")
 	f.IntVar(&e.jobs, "jobs", runtime.GOMAXPROCS(0), "`number` of seeds to run in parallel")
-	f.StringVar(&e.measure, "measure", "", "print only this `measurement`: "+syntax.OneOf(experiment.MeasureNames[:]))
+	f.StringVar(&e.measure, "measure", "", "print only this `metric`: "+syntax.OneOf(experiment.MeasureNames[:]))
 	f.BoolVar(&e.csv, "csv", false, "instead of tables, print a row of CSV for each run")
 }
 
@@ -105,7 +105,7 @@ func (e *experimentFlags) runExperiment(cmd *cobra.Command, source cli.Source, p
 	out := terminal.ForResult(cmd, e.csv)
 	interruption := context.Cause(cmd.Context())
 	if len(all[0].runs) == 0 {
-		return out.Conclude(cmp.Or(interruption, cli.ErrUndecided), "no seed finished, so nothing was checked")
+		return out.Conclude(cmp.Or(interruption, cli.ErrUndecided), "no run finished, so nothing was checked")
 	}
 
 	r := results{all: all, name: source.Name, measure: e.measure, showsAll: e.isVerbose}

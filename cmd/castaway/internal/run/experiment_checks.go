@@ -115,7 +115,7 @@ func (r *results) conclude(out *terminal.Printer, interruption error) error {
 	name := cli.DisplayName(r.name)
 	total := english.Count(len(r.all)*len(r.all[0].runs), "run")
 	if interruption != nil {
-		total += " that had finished at the interrupt"
+		total += " that finished before the interrupt"
 	}
 
 	if failures := r.failures(); len(failures) > 0 {
@@ -126,7 +126,7 @@ func (r *results) conclude(out *terminal.Printer, interruption error) error {
 			text += fmt.Sprintf(", and %d more failed", more)
 		}
 
-		repeat := terminal.OnInput("To repeat one", "run", args...)
+		repeat := terminal.OnInput("To reproduce one", "run", args...)
 		next := append([]terminal.Step{repeat}, play.Steps("To watch it", args)...)
 		return out.Conclude(cli.ErrCheckFailed, text, next...)
 	}
@@ -136,7 +136,7 @@ func (r *results) conclude(out *terminal.Printer, interruption error) error {
 
 	for _, v := range r.all {
 		if gaps := experiment.FindGaps(v.Name, v.runs); gaps.NoVerdict != "" {
-			repeat := terminal.OnInput("To repeat one", "run", r.selectRun(v, gaps.Seed)...)
+			repeat := terminal.OnInput("To reproduce one", "run", r.selectRun(v, gaps.Seed)...)
 			return out.Conclude(cli.ErrUndecided, name+": "+terminal.ShortenValues(gaps.NoVerdict), repeat)
 		}
 	}

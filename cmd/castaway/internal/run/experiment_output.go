@@ -108,7 +108,7 @@ func (r *results) printMeasures(out *terminal.Printer) {
 	out.Text("Measured " + r.formatPeriod() + ".")
 	startsLater := func(v *series) bool { return experiment.OutageStart(v.Scenario) > experiment.Start(v.Scenario) }
 	if slices.Contains(shown, experiment.Outage) && slices.ContainsFunc(r.all, startsLater) {
-		out.Text("Outages count from the first action on.")
+		out.Text("Outages are counted from the first action.")
 	}
 
 	var rows [][]string
@@ -145,7 +145,7 @@ func (r *results) formatPeriod() string {
 		return fmt.Sprintf("from %v to %v", experiment.Start(v.Scenario), v.Scenario.Length())
 	}
 	if slices.ContainsFunc(r.all, func(v *series) bool { return period(v) != period(r.all[0]) }) {
-		return "from the mark of each variant to its end"
+		return "from each variant's mark to its end"
 	}
 	return period(r.all[0]) + " of each run"
 }

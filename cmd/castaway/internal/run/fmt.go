@@ -22,14 +22,14 @@ func newFmtCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "fmt FILE…",
 		Short: "Format scenario files",
-		Long: `Format scenario files, as gofmt does for Go. The result has one space between
-words, and the standard spelling of times and commands. Comments, blank lines
-and the order of lines are kept. If FILE is "-", the command reads the standard
-input. Without -l and -w, FILE can also be the name of an example.
+		Long: `Format scenario files, as gofmt does for Go. Words are separated by one space,
+and times and commands get their standard spelling. Comments, blank lines, and
+the order of lines are kept. FILE can be "-" for standard input or, without -l
+and -w, the name of an example.
 
 Exit status: 0 if all files are valid, 1 if a file can't be written, 2 for
 invalid input.`,
-		Example: `  # Copy an example, in order to edit it.
+		Example: `  # Copy an example so you can edit it.
   castaway fmt calm > mine.scenario
 
   # Format files in place.

@@ -20,11 +20,9 @@ func newLinkCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "link SCENARIO",
 		Short: "Print a link to a scenario",
-		Long: `Make a link with which others can replay a scenario, in the playground or with
+		Long: `Create a link that lets others replay a scenario in the playground or with
 castaway open. The link contains the whole scenario, so nothing is uploaded.
-
-Without --base, the command prints only the part of the link that begins with
-"#".
+Without --base, only the part starting at "#" is printed.
 
 ` + cli.ScenarioHelp,
 		Example: `  castaway link --base http://localhost:8473/ cas-counter`,
@@ -59,12 +57,12 @@ func newOpenCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "open LINK",
 		Short: "Run the scenario in a link",
-		Long: `Replay a link from the playground or from castaway link in the terminal. The
-output is that of castaway run. It warns you if the run differs from the one that
-was shared, which can happen if the link is from another version of Castaway.
+		Long: `Replay a link from the playground or castaway link in the terminal, with the
+same output as castaway run. You'll get a warning if the run differs from the
+one that was shared, which can happen with links from another Castaway version.
 
-LINK is a URL, or only its part that begins with "#". Put it in quotes. If LINK
-is "-", the command reads it from the standard input.
+LINK is a URL or just the part starting at "#". Put it in quotes, or pass "-" to
+read it from standard input.
 
 Exit status: 0 if the run passes its checks, 1 if not, 2 for invalid input.`,
 		Example: `  castaway open "$(castaway link cas-counter)"

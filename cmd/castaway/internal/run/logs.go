@@ -24,22 +24,22 @@ func newLogsCommand() *cobra.Command {
 	var asJSON, asScenario bool
 	cmd := &cobra.Command{
 		Use:   "logs TABLE",
-		Short: "Say if Raft logs can occur, who can win, and what is safe",
-		Long: `Answer three questions about a table of Raft logs: can they occur, who can win
-the next election, and which entries are safe? The simulator confirms each "can"
-with a run.
+		Short: "Analyze a set of Raft logs",
+		Long: `Answer three questions about a set of Raft logs: are they possible, who could
+win the next election, and which entries are safe? Whenever the answer is that
+something can happen, the simulator confirms it with a run.
 
-An entry is safe if every future leader has it, even if it isn't committed yet.
-If you mark a leader with "@", the command also says what it may commit.
+An entry is safe if every future leader will have it, even if it isn't committed
+yet. If you mark a leader with "@", you'll also see which entries it may commit.
 
-TABLE has a row for each of 3 to 7 members, with the term of each entry. Rows are
-separated by "|" or a line break. Put the table in quotes. If TABLE is "-", the
-command reads it from the standard input.
+TABLE has one row for each of 3 to 7 members, listing the term of each entry.
+Separate the rows with "|" or line breaks. Put the table in quotes, or pass "-"
+to read it from standard input.
 
-  1 1 4      a log with up to 20 entries, of the terms 1 to 99
-  1 1 4 @5   this member has won term 5, and there was no later leader
+  1 1 4      a log of up to 20 entries, with terms from 1 to 99
+  1 1 4 @5   this member won term 5, and there has been no leader since
   -          an empty log
-  *          a log that is not shown; then only the first question is answered
+  *          an unknown log (only the first question is answered then)
 
 Guide: docs/learn/logs.md
 
@@ -200,7 +200,7 @@ const (
 var signMeanings = []struct{ sign, meaning string }{
 	{openSign, logtable.OpenMeaning},
 	{doomedSign, logtable.DoomedMeaning},
-	{markedSign, "an entry that the reason is about"},
+	{markedSign, "an entry that the explanation refers to"},
 }
 
 // printLogs prints the table of s, with a sign at each entry that is marked or not safe, and a legend for the signs.

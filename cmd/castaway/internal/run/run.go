@@ -41,36 +41,36 @@ func newRunCommand() *cobra.Command {
 	var single singleRun
 	cmd := &cobra.Command{
 		Use:   "run SCENARIO",
-		Short: "Simulate a cluster with faults, and check its behavior",
-		Long: `Simulate a cluster, and check that it behaves correctly. A scenario describes
-the cluster, its clients and its faults.
+		Short: "Simulate a cluster with faults and check its behavior",
+		Long: `Simulate a cluster and check that it behaves correctly. A scenario describes the
+cluster, its clients, and its faults.
 
 ` + cli.ScenarioHelp + `
 
-The output shows the faults of the run, its leaders, and the requests that
-matter. A line follows for each check. One of them says whether the
-responses were linearizable, which means that a single server could have given
-them. A line that starts with "?" names a check that wasn't made, or a fault
-that didn't happen. The hash in the result identifies the run.
+The output shows the run's faults, leaders, and important requests, followed by
+one line per check. One check is whether the responses were linearizable,
+meaning that a single server could have given them. A "?" marks a check that
+couldn't be made or a fault that didn't happen. The hash in the result
+identifies the run.
 
-A seed is a number that determines all random choices of a run. With --seeds or
---for, the command runs many seeds, and prints those that failed. It also prints
-statistics, such as the time without a leader, measured from the scenario's
-first "mark" on. A value with ">" is a lower bound, because some runs ended too
-early. Ctrl-C prints the results so far.
+A seed is a number that determines all of a run's random choices. With --seeds
+or --for, the scenario runs with many seeds, and the output lists the ones that
+failed. It also shows metrics, such as the time without a leader, measured from
+the scenario's first "mark". A value with ">" is a lower bound because some runs
+ended too early. Press Ctrl-C to see the results so far.
 
 Guide to many runs: docs/test/experiments.md
 
 Exit status: 0 if the run passes, 1 if it fails, 2 for invalid input, and 3 if
-there is no verdict. That happens if a checker gives up, if no request could be
-checked, or if a fault happened in none of many seeds. A result that the
-scenario expects is a pass.`,
+there is no verdict (a checker gave up, no request could be checked, or a fault
+never happened with any of the seeds). A result that the scenario expects counts
+as a pass.`,
 		Example: `  castaway run cas-counter
 
-  # See a known bug of Raft violate a safety property.
+  # See a known Raft bug violate a safety property.
   castaway run commit-old-term
 
-  # Try another seed, and draw the run.
+  # Try another seed and draw the run.
   castaway run cas-counter --seed 7 --report run.html
 
   # Compare election timeouts over 100 seeds.
@@ -107,7 +107,7 @@ scenario expects is a pass.`,
 	single.register(cmd)
 	cmd.Flags().BoolVar(&single.asJSON, "json", false, "print all events and the history as JSON lines")
 	cmd.Flags().BoolVar(&single.checksClones, "clones", false,
-		"test the simulator itself: check that a copy of the simulation continues in the same way")
+		"test the simulator itself: check that copies of the simulation behave like the original")
 	flags.register(cmd)
 	return cmd
 }
@@ -118,7 +118,7 @@ func watchSteps(s *scenario.Scenario, args []string) []terminal.Step {
 	// playground's lab does not, so suggest a report instead.
 	const maxLabBytes = 1 << 20
 	if len(s.String()) > maxLabBytes || s.Length() > unit.MaxDuration {
-		return []terminal.Step{play.ReportStep("To see it", args)}
+		return []terminal.Step{play.ReportStep("For a diagram", args)}
 	}
 	return play.Steps("To watch it", args)
 }
@@ -140,7 +140,7 @@ type singleRun struct {
 // register adds the flags that castaway run and castaway open share.
 func (r *singleRun) register(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&r.reportPath, "report", "", "also write a report with diagrams to this HTML `file`")
-	cmd.Flags().BoolVarP(&r.isVerbose, "verbose", "v", false, "print every request and check, or every measure")
+	cmd.Flags().BoolVarP(&r.isVerbose, "verbose", "v", false, "print every request and check, or every metric")
 }
 
 // outcome is a finished run, with the notes of its scenario and those that flags have added.
@@ -190,7 +190,7 @@ func (r *singleRun) execute(cmd *cobra.Command, s *scenario.Scenario) error {
 		if err := report.write(r.reportPath, r.name, result.Result); err != nil {
 			return cli.Failure(err)
 		}
-		next = []terminal.Step{{Purpose: "To see it, open", Command: r.reportPath}}
+		next = []terminal.Step{{Purpose: "HTML report", Command: r.reportPath}}
 	}
 	return r.conclude(out, result, next)
 }

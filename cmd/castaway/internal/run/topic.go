@@ -18,12 +18,12 @@ func newExamplesTopic() *cobra.Command {
 	cmd := &cobra.Command{Use: "examples", Aliases: []string{"example"}, Short: "The names of the example scenarios"}
 	cmd.SetHelpFunc(func(cmd *cobra.Command, _ []string) {
 		out := terminal.New(cmd.OutOrStdout())
-		out.Text("These scenarios are built in. docs/learn/examples.md says what each of them shows, " +
+		out.Text("These scenarios are built in. docs/learn/examples.md describes each one, " +
 			"and castaway bugs lists more.")
 		out.Break()
 		out.Verbatim("  " + strings.Join(slices.Sorted(maps.Keys(examples.All())), "\n  "))
 		out.Break()
-		out.Text("These answer the questions of the lab:")
+		out.Text("These go with the lab's questions:")
 		out.Break()
 		out.Verbatim("  " + strings.Join(slices.Sorted(maps.Keys(examples.Questions())), "\n  "))
 		out.Break()
@@ -44,14 +44,14 @@ func newScenarioTopic() *cobra.Command {
 		Use:     "scenario",
 		Aliases: []string{"scenarios"},
 		Short:   "How to write a scenario file",
-		Long: `A scenario is a text file that describes a cluster, its clients and its faults.
-The same text always gives the same run. Save this one, and try castaway run FILE:
+		Long: `A scenario is a text file that describes a cluster, its clients, and its faults.
+The same text always gives the same run. Save this one and try castaway run FILE:
 
-  castaway 1                     # the version of the format comes first
+  castaway 1                     # the format version comes first
   seed 7                         # selects the random choices
-  members 3                      # they are called S1, S2 and S3
+  members 3                      # named S1, S2, and S3
   network latency 5ms drop 1%
-  at 1s client you put x 1       # requests are written as for etcdctl
+  at 1s client you put x 1       # requests use etcdctl's syntax
   at 2s isolate leader
   at 3s heal
   at 4s crash S2
@@ -61,7 +61,7 @@ The same text always gives the same run. Save this one, and try castaway run FIL
   expect value x 1
   expect verdict linearizable
 
-All settings, workloads, faults and expectations are described in
+All settings, workloads, faults, and expectations are described in
 docs/reference/scenario.md.`,
 	}
 }

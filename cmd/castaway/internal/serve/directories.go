@@ -50,11 +50,11 @@ func (o *serveOptions) checkDirectories(etcdDir string) (warnings []string, err 
 	if o.walDir != "" {
 		if !isWithin(o.walDir, dir) {
 			return nil, fmt.Errorf("--wal-dir %s is not within --data-dir %s, where the log always is: "+
-				"remove the setting, and put --data-dir on the disk for the log", o.walDir, dir)
+				"remove the setting and put --data-dir on the disk you want for the log", o.walDir, dir)
 		}
 		if logs, _ := fs.Glob(os.DirFS(o.walDir), "*.wal"); len(logs) > 0 {
-			return nil, fmt.Errorf("--wal-dir %s holds a log of etcd, which castaway can't read: "+
-				"take over etcd's data with castaway restore, and remove the setting", o.walDir)
+			return nil, fmt.Errorf("--wal-dir %s contains an etcd log, which castaway can't read: "+
+				"import etcd's data with castaway restore and remove the setting", o.walDir)
 		}
 		warnings = []string{"--wal-dir has no effect: the log is always in " + filepath.Join(dir, "log")}
 	}
@@ -66,10 +66,10 @@ func (o *serveOptions) checkDirectories(etcdDir string) (warnings []string, err 
 	case wouldStartEmpty && hasEtcdData(etcdDir):
 		db := filepath.Join(etcdDir, "member", "snap", "db")
 		restore := syntax.ShellJoin([]string{"castaway", "restore", db, "--skip-hash-check", "--data-dir", dir})
-		return nil, fmt.Errorf("%[1]s is a data directory of etcd, and %[2]s would be empty: nothing was changed; "+
-			"to take over etcd's data, run %[3]s; to start empty, move %[1]s away", etcdDir, dir, restore)
+		return nil, fmt.Errorf("%[1]s is an etcd data directory, and %[2]s would be empty: nothing was changed; "+
+			"to import etcd's data, run %[3]s; to start empty, move %[1]s away", etcdDir, dir, restore)
 	case wouldStartEmpty:
-		return nil, fmt.Errorf("%[1]s is a data directory of castaway, and %[2]s would be empty: nothing was changed; "+
+		return nil, fmt.Errorf("%[1]s is a castaway data directory, and %[2]s would be empty: nothing was changed; "+
 			"to serve it, set --data-dir %[3]s; to start empty, move it away", etcdDir, dir, syntax.ShellQuote(etcdDir))
 	}
 	return append(warnings, fmt.Sprintf("the data in %s is not served: the data directory is %s", etcdDir, dir)), nil

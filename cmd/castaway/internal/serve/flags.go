@@ -102,7 +102,7 @@ func (o *serveOptions) finishConfig() (err error) {
 		return fmt.Errorf("--tls-max-version: %w", err)
 	}
 	if c.TLS.CipherSuites, err = tlsutil.GetCipherSuites(o.cipherSuites); err != nil {
-		return fmt.Errorf("--cipher-suites: %w: the names are those of Go's package crypto/tls", err)
+		return fmt.Errorf("--cipher-suites: %w: use the names from Go's crypto/tls package", err)
 	}
 
 	if c.Compaction, err = parseCompaction(o.compactionMode, cmp.Or(o.compactionRetention, "0")); err != nil {
@@ -117,7 +117,7 @@ func checkClusterState(state, dir string) error {
 	switch {
 	case state == "existing" && !hasData(dir):
 		return errors.New("--initial-cluster-state is existing, but there is no data yet: " +
-			"castaway serves a cluster of one, and can't join another")
+			"castaway serve is always a single member and can't join a cluster")
 	case state != "" && state != "new" && state != "existing":
 		return fmt.Errorf("--initial-cluster-state: expected new or existing, found %q", state)
 	}

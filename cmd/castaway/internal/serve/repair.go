@@ -103,7 +103,7 @@ func formatPlan(dir string, r *server.RepairPlan) string {
 	lost := "All later writes are lost, and the remaining files don't show how many there were."
 	// Last is 0 if no lost entry is known.
 	if r.Last > 0 {
-		lost = fmt.Sprintf("Later writes are lost: the entries %d to %d of the log, and others if there were any.",
+		lost = fmt.Sprintf("Later writes are lost: log entries %d to %d, and any that followed them.",
 			r.First, r.Last)
 	}
 	lost += fmt.Sprintf("\nTo avoid reusing their revisions, the store will discard its history and continue at "+
@@ -117,11 +117,11 @@ func formatPlan(dir string, r *server.RepairPlan) string {
 
 	access := "Authentication will be off: every client may read and write everything."
 	if r.AuthEnabled {
-		access = "Authentication will be on, with the users, passwords and permissions of that time."
+		access = "Authentication will be on, with the users, passwords, and permissions from that time."
 	}
 
 	text := fmt.Sprintf("%s is damaged: %s.\nIt can go back to revision %d, with %s. %s\n%s\n"+
-		"The files as they are now will be kept in %s.\n",
+		"The current files will be kept in %s.\n",
 		dir, r.Damage.Detail, r.Revision, english.Count(int(r.Keys), "key"), lost, access, r.KeptIn)
 	for _, link := range r.Links {
 		text += fmt.Sprintf("That includes the symbolic link %s: the new files will be in %s itself.\n", link, dir)
@@ -134,10 +134,10 @@ func newVerifyCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "verify DIR",
 		Short: "Check the data directory of a stopped server",
-		Long: `Check whether a data directory of castaway serve is intact, for example after a
-disk error. Stop the server first. The command prints a summary of the contents,
-or the location of the damage. It changes nothing. To fix damage, see castaway
-repair.
+		Long: `Check whether a castaway serve data directory is intact, for example after a
+disk error. Stop the server first. This command prints a summary of the contents
+or the location of the damage, without changing anything. To fix damage, see
+castaway repair.
 
 Exit status: 0 if all acknowledged writes can be read, 1 if not.`,
 		Example: `  castaway verify default.castaway`,
@@ -163,7 +163,7 @@ func verify(out *terminal.Printer, dir string) error {
 		r.Entries, english.Plural(r.Entries, "entry", "entries"), r.Last.Index, r.Bytes))
 	if r.Torn > 0 {
 		out.Check(linearize.NotChecked, fmt.Sprintf(
-			"the last %d bytes are from a write that a crash has interrupted, and that was never acknowledged", r.Torn))
+			"the last %d bytes are from a write that was interrupted by a crash and never acknowledged", r.Torn))
 	}
 	return out.Conclude(nil,
 		fmt.Sprintf("%s is intact: %s at revision %d", dir, english.Count(int(r.Keys), "key"), r.Revision))

@@ -39,12 +39,12 @@ func newRestoreCommand() *cobra.Command {
 		Use:   "restore FILE",
 		Short: "Create a data directory from an etcd or castaway snapshot",
 		Long: `Restore a backup, or move data from etcd to Castaway. FILE is a snapshot from
-etcdctl snapshot save, or from exportSnapshot in JavaScript. The command turns
-it into a data directory for castaway serve. Keys, revisions, leases, users,
-roles and the history since the last compaction are kept.
+etcdctl snapshot save or from exportSnapshot in JavaScript. This command turns
+it into a data directory for castaway serve, keeping the keys, revisions,
+leases, users, roles, and history since the last compaction.
 
-The directory must be empty or not exist. Run the command as the user that runs
-the server. If it fails or is interrupted, run it again.
+The directory must be new or empty. Run the command as the user that runs the
+server. If it fails or is interrupted, run it again.
 
 Guide: docs/serve/migrate.md
 
@@ -53,7 +53,7 @@ invalid input.`,
 		Example: `  etcdctl snapshot save backup.db
   castaway restore backup.db --data-dir data
 
-  # Stop the old server, and start the new one.
+  # Stop the old server and start the new one.
   castaway serve --data-dir data`,
 		Args: cli.ArgCount(1, 1),
 		RunE: func(cmd *cobra.Command, args []string) error {

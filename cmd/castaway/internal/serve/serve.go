@@ -28,20 +28,21 @@ func newServeCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "serve",
 		Short: "Serve etcd's API from a single durable node",
-		Long: `Run a key-value server in place of a single etcd member. etcdctl, clientv3 and
-other etcd clients can connect to it. The server keeps its data in --data-dir,
-and does not replicate it.
+		Long: `Run a key-value server in place of a single etcd member. etcdctl, clientv3, and
+other etcd clients can connect to it. The server keeps its data in --data-dir
+and doesn't replicate it.
 
-The flags have etcd's names. You can also set them in a --config-file, or with
-etcd's environment variables, such as ETCD_DATA_DIR for --data-dir. An etcd flag
-that is not listed below is ignored with a warning if that is safe. Otherwise
-the server refuses to start. --list-flags shows which flags are which.
+The flags have the same names as etcd's. You can also set them in a
+--config-file or with etcd's environment variables, such as ETCD_DATA_DIR for
+--data-dir. If you pass an etcd flag that isn't listed below, the server ignores
+it with a warning when that's safe and refuses to start otherwise. Use
+--list-flags to see how each flag is treated.
 
 Guide: docs/serve/serve.md
 
 Exit status: 0 after Ctrl-C or SIGTERM, 1 if the server fails, 2 for invalid
 input.`,
-		Example: `  # Serve at 127.0.0.1:2379, and keep the data in ./data.
+		Example: `  # Serve at 127.0.0.1:2379, keeping the data in ./data.
   castaway serve --data-dir data
 
   # Start a temporary server on another port.
@@ -132,7 +133,7 @@ func serve(ctx context.Context, config embed.Config) error {
 			return err
 		case <-time.After(10 * time.Second):
 			if s.Node().Status().DiskStalled {
-				return errors.New("the disk does not respond, so the server stops without waiting for it")
+				return errors.New("the disk is not responding, so the server is stopping without waiting for it")
 			}
 		}
 	}

@@ -56,7 +56,7 @@ func parseCommandLine(table []*setting, args []string) (assignments []assignment
 		return nil, fmt.Errorf("%w: see castaway serve --help", err)
 	}
 	if f.NArg() > 0 {
-		return nil, fmt.Errorf("%q is not a flag; a flag that is true or false takes its value after =", f.Arg(0))
+		return nil, fmt.Errorf("%q is not a flag; to give a boolean flag a value, use =, as in --flag=false", f.Arg(0))
 	}
 	return assignments, nil
 }

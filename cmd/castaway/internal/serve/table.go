@@ -35,9 +35,9 @@ func (o *serveOptions) memberSettings() []*setting {
 			checkedBy(checkInitialCluster),
 		implement("initial-cluster-state", &o.clusterState, "cluster `state`: new, or existing if there is data"),
 		implement("election-timeout", &o.electionMillis,
-			"`milliseconds` from which the minimum lease TTL and the request timeout are derived"),
+			"election timeout in `milliseconds`; only sets the minimum lease TTL and the request timeout"),
 		implement("quota-backend-bytes", &c.Limits.Quota,
-			"maximum size of the store in `bytes`; 0 means 2 GiB, less than 0 no limit"),
+			"maximum size of the store in `bytes`; 0 means 2 GiB, and a negative number means no limit"),
 		implement("max-request-bytes", &c.Limits.RequestBytes, "maximum request size in `bytes`"),
 		implement("max-txn-ops", &c.Limits.TxnOps, "maximum `number` of operations in a transaction"),
 		implement("max-connections", &c.MaxConnections,
@@ -53,7 +53,7 @@ func (o *serveOptions) memberSettings() []*setting {
 			"`interval` between progress notifications to idle watchers").experimental(),
 		implement("feature-gates", new(string), "etcd's feature `gates`; each is ignored with a warning, or refused").
 			checkedBy(checkFeatureGates),
-		implement("log-level", &o.logLevel, "log `level`: debug, info, warn or error"),
+		implement("log-level", &o.logLevel, "log `level`: debug, info, warn, or error"),
 		implement("log-format", &o.logFormat, "log `format`: json or console"),
 	}
 }
@@ -65,11 +65,11 @@ func (o *serveOptions) securitySettings() []*setting {
 	t := &o.config.TLS
 	settings := []*setting{
 		implement("config-file", &o.configFile, "YAML `file` with more settings, in etcd's format"),
-		implement("memory", &o.memory, "keep data only in memory, and lose it when the server stops"),
+		implement("memory", &o.memory, "keep data only in memory, losing it when the server stops"),
 		implement("unsafe-no-fsync", &c.NoSync, "don't wait for the disk: a power failure loses acknowledged writes"),
 		implement("record", &c.Record, "write all requests and responses to this `file`, which castaway check reads"),
 		implement("listen-client-urls", &c.ClientURLs,
-			"`URLs` to serve clients at: http, https, unix or unixs"),
+			"`URLs` to serve clients at: http, https, unix, or unixs"),
 		implement("listen-client-http-urls", &c.HTTPURLs, "separate `URLs` for HTTP requests, as opposed to gRPC"),
 		implement("listen-metrics-urls", &c.MetricsURLs,
 			"more `URLs` to serve /metrics and the health checks at"),
@@ -85,10 +85,10 @@ func (o *serveOptions) securitySettings() []*setting {
 		implement("auto-tls", &t.Auto, "generate a self-signed certificate at startup").inFile(section + "auto-tls"),
 		implement("self-signed-cert-validity", &o.validityYears,
 			"`years` for which the certificate of --auto-tls is valid"),
-		implement("trusted-ca-file", &t.CAFile, "require a client certificate that is signed by a CA in this `file`").
+		implement("trusted-ca-file", &t.CAFile, "require a client certificate signed by a CA in this `file`").
 			inFile(section + "trusted-ca-file"),
 		implement("client-cert-auth", &t.ClientCertAuth,
-			"require a client certificate, and use its common name as the user").
+			"require a client certificate and use its common name as the user name").
 			inFile(section + "client-cert-auth"),
 		implement("client-crl-file", &t.CRLFile, "`file` with revoked certificates; reloaded when it changes"),
 		implement("client-cert-allowed-hostname", &t.AllowedHostnames,
@@ -210,7 +210,7 @@ func refusedSettings() []*setting {
 		refuse("it is now called --trusted-ca-file",
 			text("ca-file").inFile("client-transport-security.ca-file")),
 		refuse("the file would not be read; use --config-file", obsolete("config")),
-		refuse("castaway serves a cluster of one, and can't join another",
+		refuse("castaway serve is always a single member and can't join a cluster",
 			text("discovery"), text("discovery-srv"),
 			text("discovery-token").inFile("discovery-config.token"),
 			text("discovery-endpoints").inFile("discovery-config.client.endpoints")),
@@ -273,7 +273,7 @@ func checkInitialCluster(value string) (warnings []string, err error) {
 		names[name] = true
 	}
 	if len(names) > 1 {
-		return nil, errors.New("it names several members: castaway serves a cluster of one")
+		return nil, errors.New("it lists several members, but castaway serve is always a single member")
 	}
 	return nil, nil
 }
