@@ -12,8 +12,7 @@ func diskBugs() []Bug {
 			Name:     "ack-before-fsync",
 			Rule:     "Raft.LeaderMatch",
 			Violates: "CommittedIsDurable",
-			Summary: "A leader counts its own copy of an entry before the entry is on its disk, and responds to the " +
-				"client.",
+			Summary:  "A leader acknowledges a write after counting its own copy, which isn't on disk yet.",
 			apply: func(c *raftsim.Config) {
 				c.Rules.Raft.LeaderMatch = func(_, last raft.Index) raft.Index { return last }
 			},
@@ -22,9 +21,9 @@ func diskBugs() []Bug {
 			Name:     "log-before-term",
 			Rule:     "Replica.TermFirst",
 			Violates: "SyncedIsKept",
-			Summary:  "An entry reaches the disk before the term that it belongs to, and a crash happens in between.",
-			Note: "Recovery finds an entry with a later term than the member's own and refuses to start, so the " +
-				"member never returns.",
+			Summary:  "An entry reaches the disk before its term does, and the member crashes in between.",
+			Note: "Recovery finds an entry from a later term than the member's own and refuses to start, so " +
+				"the member never comes back.",
 			apply: func(c *raftsim.Config) { c.Rules.Replica.TermFirst = never },
 		},
 		{
@@ -32,20 +31,20 @@ func diskBugs() []Bug {
 			Rule:        "BeyondModel",
 			Violates:    "LeaderCompleteness",
 			BeyondModel: true,
-			Summary: "A disk reports a successful sync that did not happen. After a power failure, the member " +
-				"leads without committed entries.",
-			Note: "A fault, not a rule. A single member can't notice it, so inside the fault model it happens " +
-				"only if the other members survive it.",
+			Summary: "A disk reports a successful sync that never happened. After a power failure, the member " +
+				"becomes leader without some committed entries.",
+			Note: "This is a disk fault rather than a wrong rule. A single member can't detect it, so the " +
+				"fault model allows it only when the other members can survive it.",
 			apply: func(c *raftsim.Config) { c.BeyondModel = true },
 		},
 		{
 			Name:     "fsync-retry",
 			Rule:     "Host.TrustsDisk",
 			Violates: "LeaderCompleteness",
-			Summary: "A failed fsync is repeated and succeeds, although the operating system has already dropped " +
-				"the data.",
-			Note: "The scenario shows a member that leads without the lost entries. Another consequence is " +
-				"entries that are committed on too few disks (CommittedIsDurable).",
+			Summary: "A member retries a failed fsync, which succeeds even though the operating system has " +
+				"already dropped the data.",
+			Note: "In the scenario, a member becomes leader without the lost entries. The bug can also cause " +
+				"entries to be committed on too few disks (CommittedIsDurable).",
 			apply: func(c *raftsim.Config) {
 				c.Rules.Host.TrustsDisk = func(error) bool { return true }
 			},
@@ -54,18 +53,18 @@ func diskBugs() []Bug {
 			Name:     "torn-tail-rejected",
 			Rule:     "Wal.MayTruncateTail",
 			Violates: "Liveness",
-			Summary: "A member refuses to start because a crash has torn its last record, although that was never " +
-				"acknowledged.",
+			Summary: "A member refuses to start because a crash tore its last record, even though that record was " +
+				"never acknowledged.",
 			apply: func(c *raftsim.Config) { c.Rules.Wal.MayTruncateTail = never },
 		},
 		{
 			Name:     "torn-middle-accepted",
 			Rule:     "Wal.ProvesLoss",
 			Violates: "LeaderCompleteness",
-			Summary: "Damage in the middle of the log is mistaken for a torn tail, and acknowledged records after " +
-				"it are removed.",
-			Note: "CommittedIsDurable is checked only once, when an entry is committed, and the damage happens " +
-				"later. So the bug shows when a member leads without the entry.",
+			Summary: "Recovery mistakes damage in the middle of the log for a torn tail and removes the " +
+				"acknowledged records after it.",
+			Note: "CommittedIsDurable is checked only when an entry is committed, which is before the damage " +
+				"occurs. The bug therefore shows up when a member becomes leader without the entry.",
 			apply: func(c *raftsim.Config) {
 				c.Rules.Wal.ProvesLoss = func(_, _ uint64) bool { return false }
 			},
@@ -74,9 +73,10 @@ func diskBugs() []Bug {
 			Name:     "applied-index-first",
 			Rule:     "Replica.HasState",
 			Violates: "StateMachineSafety",
-			Summary:  "The applied index is saved separately from the data, and trusted even if the data is missing.",
-			Note: "Here the applied index is in the log's Base record, and the data is in a snapshot file that " +
-				"is written first. So the file must be damaged to get the same effect as a wrong order.",
+			Summary: "The applied index is saved separately from the data and trusted even when the data is " +
+				"missing.",
+			Note: "Castaway keeps the applied index in the log's Base record and the data in a snapshot file, " +
+				"which it writes first. Damaging that file has the same effect as writing them in the wrong order.",
 			apply: func(c *raftsim.Config) {
 				c.Rules.Replica.HasState = func(error) bool { return true }
 			},

@@ -12,25 +12,26 @@ func electionBugs() []Bug {
 			Name:     "vote-not-persisted",
 			Rule:     "Raft.SendAfter",
 			Violates: "ElectionSafety",
-			Summary: "A member replies to a candidate before its vote is on disk. After a crash, it votes for " +
-				"another one.",
+			Summary: "A member replies to a candidate before its vote is on disk. After a crash, it votes for a " +
+				"different candidate.",
 			apply: func(c *raftsim.Config) {
 				c.Rules.Raft.SendAfter = func(contents, _ uint64) uint64 { return contents }
 			},
 		},
 		{
-			Name:      "vote-cleared-in-term",
-			Rule:      "Raft.ForgetsVote",
-			Violates:  "ElectionSafety",
-			Summary:   "A member forgets its vote when it begins to follow a leader of the same term, and votes again.",
+			Name:     "vote-cleared-in-term",
+			Rule:     "Raft.ForgetsVote",
+			Violates: "ElectionSafety",
+			Summary: "A member forgets its vote when it starts following a leader in the same term, so it can " +
+				"vote again.",
 			Statement: "rule forget-vote request.term >= my.term",
 		},
 		{
 			Name:     "vote-two-writes",
 			Rule:     "Raft.WritesVoteSeparately",
 			Violates: "ElectionSafety",
-			Summary: "Vote and term are written separately. A crash in between leaves a vote that belongs to " +
-				"another term.",
+			Summary: "The vote and term are written separately, so a crash in between leaves a vote from a " +
+				"different term.",
 			apply: func(c *raftsim.Config) { c.Rules.Raft.WritesVoteSeparately = always },
 		},
 		{
@@ -44,31 +45,31 @@ func electionBugs() []Bug {
 			Name:      "stale-vote-counted",
 			Rule:      "Raft.VoteCounts",
 			Violates:  "ElectionSafety",
-			Summary:   "A candidate counts a vote that it got in an earlier term.",
+			Summary:   "A candidate counts a vote from an earlier term.",
 			Statement: "rule count-vote not alreadyCounted",
 		},
 		{
 			Name:      "uptodate-by-length",
 			Rule:      "Raft.UpToDate",
 			Violates:  "LeaderCompleteness",
-			Summary:   "The longer log wins an election, even if its last entry has an older term.",
+			Summary:   "The member with the longer log wins an election even if its last entry has an older term.",
 			Statement: "rule up-to-date candidate.lastIndex >= my.lastIndex",
 		},
 		{
 			Name:     "prevote-deadlock",
 			Rule:     "Raft.RepliesToStaleTerm",
 			Violates: "Liveness",
-			Summary: "A leader never learns of a member's later term. The member's log is too short to win, and " +
-				"neither accepts the other.",
+			Summary: "A leader never learns that a member has a later term. That member rejects the leader, but " +
+				"its log is too short to win an election.",
 			apply: func(c *raftsim.Config) { c.Rules.Raft.RepliesToStaleTerm = never },
 		},
 		{
 			Name:     "partial-partition",
 			Rule:     "Options.PreVote",
 			Violates: "Stability",
-			Summary: "A member that the leader can't reach asks for votes again and again, and gets them, although " +
-				"the leader works.",
-			Note:  "This replaces the options, not a rule: it uses those of the paper instead of etcd's.",
+			Summary: "A member that the leader can't reach keeps starting elections and winning them, even though " +
+				"the leader is healthy.",
+			Note:  "Instead of replacing a rule, this bug switches from etcd's options to the paper's.",
 			apply: func(c *raftsim.Config) { c.Options = raft.PaperOptions() },
 		},
 	}

@@ -12,14 +12,14 @@ func replicationBugs() []Bug {
 			Name:      "commit-old-term",
 			Rule:      "Raft.MayCommit",
 			Violates:  "LeaderCompleteness",
-			Summary:   "An entry of an earlier term counts as committed once it is on a majority.",
+			Summary:   "An entry from an earlier term counts as committed once a majority has it.",
 			Statement: "rule leader-commit true",
 		},
 		{
 			Name:     "heartbeat-truncates",
 			Rule:     "Raft.TruncatesAfterAppend",
 			Violates: "CommittedIsDurable",
-			Summary:  "A late heartbeat deletes all entries after the one that it refers to.",
+			Summary:  "A late heartbeat deletes all entries after the one it refers to.",
 			apply: func(c *raftsim.Config) {
 				c.Rules.Raft.TruncatesAfterAppend = func(entries int) bool { return entries == 0 }
 			},
@@ -28,15 +28,15 @@ func replicationBugs() []Bug {
 			Name:     "truncate-without-conflict",
 			Rule:     "Raft.MustTruncate",
 			Violates: "CommittedIsDurable",
-			Summary: "Every append removes all entries after it, so a late copy of an old message deletes " +
-				"newer ones.",
+			Summary: "Every append removes all entries after it, so a late duplicate of an old message deletes " +
+				"newer entries.",
 			Statement: "rule truncate true",
 		},
 		{
 			Name:      "prev-term-unchecked",
 			Rule:      "Raft.PrevMatches",
 			Violates:  "LogMatching",
-			Summary:   "A follower accepts entries if it has any entry at prevLogIndex, whatever its term.",
+			Summary:   "A follower accepts entries if it has any entry at prevLogIndex, regardless of its term.",
 			Statement: "rule consistent true",
 		},
 		{
@@ -50,8 +50,8 @@ func replicationBugs() []Bug {
 			Name:     "commit-past-verified",
 			Rule:     "Raft.CommitBound",
 			Violates: "StateMachineSafety",
-			Summary: "A follower commits as many entries as its leader, including some that were never compared " +
-				"with the leader's log.",
+			Summary: "A follower commits as many entries as its leader, including some it never checked against " +
+				"the leader's log.",
 			Statement: "rule follower-commit leaderCommit",
 		},
 		{
@@ -65,14 +65,14 @@ func replicationBugs() []Bug {
 			Name:      "ack-own-tail",
 			Rule:      "Raft.AckIndex",
 			Violates:  "CommittedIsDurable",
-			Summary:   "A follower acknowledges the end of its own log, including entries that the leader never sent.",
+			Summary:   "A follower acknowledges its entire log, including entries the leader never sent.",
 			Statement: "rule acknowledge my.lastIndex",
 		},
 		{
 			Name:     "rollback-on-follow",
 			Rule:     "Raft.TruncatesOnNewTerm",
 			Violates: "CommittedIsDurable",
-			Summary: "A member that learns of a later term removes its uncommitted entries, although it has " +
+			Summary: "A member that learns of a later term removes its uncommitted entries, even though it has " +
 				"acknowledged them.",
 			apply: func(c *raftsim.Config) { c.Rules.Raft.TruncatesOnNewTerm = always },
 		},
@@ -80,7 +80,7 @@ func replicationBugs() []Bug {
 			Name:     "deposed-appends",
 			Rule:     "Raft.FollowerAppends",
 			Violates: "LogMatching",
-			Summary:  "A deposed leader that does not know the new one appends a client's request in the new term.",
+			Summary:  "A deposed leader that doesn't know its successor appends a client's request in the new term.",
 			apply: func(c *raftsim.Config) {
 				c.Rules.Raft.FollowerAppends = func(leader raft.ID) bool { return leader == 0 }
 			},
@@ -98,8 +98,8 @@ func replicationBugs() []Bug {
 			Name:     "snapshot-keeps-conflict",
 			Rule:     "Raft.InstallKeepsLog",
 			Violates: "Liveness",
-			Summary: "A log that is longer than a snapshot but conflicts with it is kept when the snapshot is " +
-				"installed. Later entries never fit.",
+			Summary: "When installing a snapshot, a follower keeps a longer log that conflicts with it. Later " +
+				"entries never match.",
 			apply: func(c *raftsim.Config) {
 				c.Rules.Raft.InstallKeepsLog = func(last, snapshot raft.Index) bool { return last >= snapshot }
 			},

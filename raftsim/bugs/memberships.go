@@ -21,7 +21,7 @@ func membershipBugs() []Bug {
 			Name:     "single-change-2015",
 			Rule:     "Raft.MayChange",
 			Violates: "LeaderCompleteness",
-			Summary:  "A leader changes the members before it has committed an entry in its own term.",
+			Summary:  "A leader changes the membership before committing an entry in its own term.",
 			apply: func(c *raftsim.Config) {
 				c.Rules.Raft.MayChange = func(newest bool, _, _ raft.Term) bool { return newest }
 			},
@@ -30,8 +30,7 @@ func membershipBugs() []Bug {
 			Name:     "config-on-apply",
 			Rule:     "Raft.ConfigurationCounts",
 			Violates: "LeaderCompleteness",
-			Summary: "A member uses a new configuration only when it knows that it is committed. Until then it " +
-				"uses the old one.",
+			Summary:  "A member keeps using the old configuration until it knows that the new one is committed.",
 			apply: func(c *raftsim.Config) {
 				c.Rules.Raft.ConfigurationCounts = func(index, commit raft.Index) bool { return index <= commit }
 			},
@@ -40,14 +39,14 @@ func membershipBugs() []Bug {
 			Name:     "voters-removed-first",
 			Rule:     "Raft.RemovalWaits",
 			Violates: "ToleranceIsKept",
-			Summary:  "Voters that are replaced lose their votes before the new members have caught up and get theirs.",
+			Summary:  "Outgoing voters are removed before their replacements have caught up and can vote.",
 			apply:    func(c *raftsim.Config) { c.Rules.Raft.RemovalWaits = never },
 		},
 		{
 			Name:     "learner-refuses-vote",
 			Rule:     "Raft.MayVote",
 			Violates: "Liveness",
-			Summary:  "A member that has become a voter, but does not know it yet, refuses to vote.",
+			Summary:  "A learner that doesn't know it has been promoted refuses to vote.",
 			apply: func(c *raftsim.Config) {
 				c.Rules.Raft.MayVote = func(voter bool) bool { return voter }
 			},
@@ -56,7 +55,7 @@ func membershipBugs() []Bug {
 			Name:     "removed-leader-stays",
 			Rule:     "Raft.MustStepDown",
 			Violates: "Liveness",
-			Summary:  "A leader continues to lead after its own removal is committed.",
+			Summary:  "A leader keeps leading after its own removal is committed.",
 			apply: func(c *raftsim.Config) {
 				c.Rules.Raft.MustStepDown = func(bool) bool { return false }
 			},
@@ -65,7 +64,7 @@ func membershipBugs() []Bug {
 			Name:     "wiped-disk-same-id",
 			Rule:     "Replica.MayStart",
 			Violates: "LeaderCompleteness",
-			Summary:  "A member whose disk was wiped returns under its old name, and votes as if it had never voted.",
+			Summary:  "A member whose disk was wiped returns under its old ID and votes as if it had never voted.",
 			apply: func(c *raftsim.Config) {
 				c.Rules.Replica.MayStart = func(_, _ bool) bool { return true }
 			},

@@ -14,7 +14,7 @@ func readBugs() []Bug {
 			Name:     "local-leader-read",
 			Rule:     "Raft.ReadConfirmed",
 			Violates: "Linearizability",
-			Summary:  "A leader serves reads without checking that it still leads.",
+			Summary:  "A leader serves reads without checking that it is still the leader.",
 			apply: func(c *raftsim.Config) {
 				c.Rules.Raft.ReadConfirmed = func(_, _ uint64) bool { return true }
 			},
@@ -23,8 +23,8 @@ func readBugs() []Bug {
 			Name:     "readindex-too-early",
 			Rule:     "Raft.MayRead",
 			Violates: "Linearizability",
-			Summary: "A new leader serves reads before it has committed an entry in its own term, so its commit " +
-				"index may be old.",
+			Summary: "A new leader serves reads before committing an entry in its own term, so its commit index " +
+				"may be out of date.",
 			apply: func(c *raftsim.Config) {
 				c.Rules.Raft.MayRead = func(_, _ raft.Term) bool { return true }
 			},
@@ -33,7 +33,8 @@ func readBugs() []Bug {
 			Name:     "readindex-id-reuse",
 			Rule:     "Replica.ReadIncarnation",
 			Violates: "Linearizability",
-			Summary:  "After a restart, the IDs of reads repeat. A late response to an old read releases a new one.",
+			Summary: "A member reuses read IDs after a restart, so a late response to an old read unblocks a new " +
+				"one.",
 			apply: func(c *raftsim.Config) {
 				c.Rules.Replica.ReadIncarnation = func(raft.Incarnation) raft.Incarnation { return 1 }
 			},
@@ -42,8 +43,8 @@ func readBugs() []Bug {
 			Name:     "lease-read-transfer",
 			Rule:     "Raft.TransferEndsLease",
 			Violates: "Linearizability",
-			Summary: "A leader that transfers leadership still trusts its lease, although the next one may " +
-				"already lead.",
+			Summary: "A leader still trusts its lease after starting a leadership transfer, even though its " +
+				"successor may already have taken over.",
 			apply: func(c *raftsim.Config) {
 				c.Options.PreVote = true
 				c.Options.CheckQuorum = true
@@ -56,7 +57,8 @@ func readBugs() []Bug {
 			Name:     "lease-read-drift",
 			Rule:     "Raft.LeaseHolds",
 			Violates: "Linearizability",
-			Summary:  "A lease does not allow for clock drift, so a member with a slow clock trusts it for too long.",
+			Summary: "A leader lease doesn't allow for clock drift, so a leader with a slow clock trusts it for " +
+				"too long.",
 			apply: func(c *raftsim.Config) {
 				c.Options.PreVote = true
 				c.Options.CheckQuorum = true

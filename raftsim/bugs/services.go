@@ -15,7 +15,7 @@ func serviceBugs() []Bug {
 			Name:     "retry-without-session",
 			Rule:     "Client.MayRetry",
 			Violates: "Linearizability",
-			Summary:  "A client repeats a write because the response was lost, and the write takes effect twice.",
+			Summary:  "A client retries a write because the response was lost, and the write takes effect twice.",
 			apply: func(c *raftsim.Config) {
 				c.Rules.Client.MayRetry = func(kv.Request, linearize.Outcome) bool { return true }
 			},
@@ -24,8 +24,8 @@ func serviceBugs() []Bug {
 			Name:     "deposed-revokes-lease",
 			Rule:     "Replica.MayExpire",
 			Violates: "LeaseIsKept",
-			Summary: "A deposed leader lets leases expire by its own clock, although clients have renewed them at " +
-				"the next leader.",
+			Summary: "A deposed leader expires leases using its own timers, even though clients have renewed them " +
+				"with the new leader.",
 			apply: func(c *raftsim.Config) {
 				c.Rules.Replica.MayExpire = func(bool, raft.Term, raft.Term) bool { return true }
 			},
@@ -34,17 +34,17 @@ func serviceBugs() []Bug {
 			Name:     "lock-without-fencing",
 			Rule:     "Lock.Fenced",
 			Violates: "Fencing",
-			Summary: "The holder of a lock pauses until its lease expires. When it continues, it overwrites what " +
-				"the next holder wrote.",
-			Note: "No member is at fault: a lock alone can't prevent this. With a fencing token, the late write " +
-				"is refused.",
+			Summary: "A lock holder pauses until its lease expires. When it resumes, it overwrites the next " +
+				"holder's write.",
+			Note: "No member is at fault, since a lock alone can't prevent this. With a fencing token, the " +
+				"late write is refused.",
 			apply: unfence,
 		},
 		{
 			Name:     "progress-overtakes",
 			Rule:     "Watch.MayReportProgress",
 			Violates: "WatchIsComplete",
-			Summary:  "A progress notification arrives before events that it reports as sent.",
+			Summary:  "A progress notification arrives before the events it reports as sent.",
 			apply: func(c *raftsim.Config) {
 				c.Rules.Watch.MayReportProgress = func(_ bool, start, current kv.Revision) bool {
 					return start <= current
@@ -55,8 +55,8 @@ func serviceBugs() []Bug {
 			Name:     "watch-gap-on-compact",
 			Rule:     "Watch.IsCompacted",
 			Violates: "WatchIsComplete",
-			Summary: "A watcher that lags behind a compaction continues with the remaining events, and does not " +
-				"learn that it missed some.",
+			Summary: "A watcher that falls behind a compaction continues with the remaining events and never " +
+				"learns that it missed some.",
 			apply: func(c *raftsim.Config) {
 				c.Rules.Watch.IsCompacted = func(kv.Revision, kv.Revision) bool { return false }
 			},

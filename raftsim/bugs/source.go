@@ -36,14 +36,15 @@ func Sources() map[string][]Source {
 			same("redpanda#19", "https://github.com/redpanda-data/redpanda/pull/19",
 				"Redpanda erased its vote whenever it stepped down, even if the term stayed the same."),
 			same("camunda#5356", "https://github.com/camunda/camunda/issues/5356",
-				"Zeebe reset its vote whenever it updated the known leader, and elected two leaders in one term."),
+				"Zeebe reset its vote whenever it updated the known leader, and it elected two leaders in one term."),
 		},
 		"vote-two-writes": {
 			related("willemt/raft#47", "https://github.com/willemt/raft/pull/47",
-				"It makes the library save a new term and the cleared vote atomically; before, it saved the term "+
-					"without the vote, whereas here the vote is cleared first."),
+				"This change makes the library save a new term and the cleared vote atomically; it used to save the "+
+					"term without the vote, whereas our example clears the vote first."),
 			related("hashicorp/raft#661", "https://github.com/hashicorp/raft/issues/661",
-				"It also warns of separate writes, but there the term is saved first, whereas here the vote is."),
+				"This issue also warns about separate writes, but the library saves the term first, whereas our "+
+					"example saves the vote first."),
 		},
 		"duplicate-vote-counted": {
 			same("xraft#27", "https://github.com/xnnyygn/xraft/issues/27",
@@ -56,30 +57,30 @@ func Sources() map[string][]Source {
 		},
 		"uptodate-by-length": {
 			same("noraft#22", "https://github.com/sile/noraft/pull/22",
-				"The vote handler of noraft compared only the last index, and ignored the last term."),
+				"The vote handler in noraft compared only the last index and ignored the last term."),
 			related("openraft a48a3282",
 				"https://github.com/databendlabs/openraft/commit/a48a3282c58bdcae3309545a06431aecf3e65db8",
-				"There the comparison was too strict instead of too lax, so nobody could be elected."),
+				"Openraft's comparison was too strict rather than too lax, so nobody could be elected."),
 		},
 		"prevote-deadlock": {
 			related("etcd#8501", "https://github.com/etcd-io/etcd/issues/8501",
-				"A member with a higher term and a shorter log silently dropped messages there too, but this blocked "+
-					"an election, whereas here a leader exists."),
+				"An etcd member with a higher term and a shorter log also silently dropped messages, but that "+
+					"blocked an election, whereas our example has a leader."),
 			related("etcd#8243", "https://github.com/etcd-io/etcd/issues/8243",
-				"There a member ignored the pre-vote responses of one with a lower term, so no leader could be "+
-					"elected; here it ignores a leader."),
+				"An etcd member ignored pre-vote responses from a member with a lower term, so no leader could be "+
+					"elected; in our example, the member ignores a leader."),
 		},
 		"partial-partition": {
 			related("Cloudflare's incident of November 2020",
 				"https://blog.cloudflare.com/a-byzantine-failure-in-the-real-world/",
-				"One member of etcd also lost only its link to the leader and kept starting elections, but it did not "+
-					"win them, whereas here it does."),
+				"One etcd member also lost only its link to the leader and kept starting elections, but unlike in "+
+					"our example, it didn't win them."),
 		},
 		"commit-old-term": {
 			same("logcabin#44", "https://github.com/logcabin/logcabin/issues/44",
-				"LogCabin committed an entry as soon as a quorum stored it, whatever its term."),
+				"LogCabin committed an entry as soon as a quorum stored it, regardless of its term."),
 			related("the Raft paper, Figure 8", "https://raft.github.io/raft.pdf",
-				"The paper does not have the bug: it uses this situation to explain why the rule is needed."),
+				"The paper doesn't have the bug, but it uses this situation to explain why the rule is needed."),
 		},
 		"heartbeat-truncates": {
 			same("willemt/raft#37", "https://github.com/willemt/raft/issues/37",
@@ -89,32 +90,33 @@ func Sources() map[string][]Source {
 		"truncate-without-conflict": {
 			same("openraft 9540c904",
 				"https://github.com/databendlabs/openraft/commit/9540c904da4ae005baec01868e01016f3bc76810",
-				"Openraft deleted everything after the previous index before appending; there it was a crash between "+
-					"the two steps that lost an entry."),
+				"Openraft deleted everything after the previous index before appending, though in its case a crash "+
+					"between the two steps is what lost an entry."),
 		},
 		"prev-term-unchecked": {
 			related("lightraft#11", "https://github.com/jasonrogena/lightraft/pull/11",
-				"Lightraft skipped the whole consistency check, whereas here only the term is not compared."),
+				"Lightraft skipped the whole consistency check, whereas our example skips only the term comparison."),
 		},
 		"conflict-tail-kept": {
 			same("mofa#1151", "https://github.com/mofa-org/mofa/pull/1151",
-				"MoFA's gateway replaced conflicting entries in place, and kept the entries after them."),
+				"MoFA's gateway replaced conflicting entries in place and kept the entries after them."),
 		},
 		"commit-past-verified": {
 			same("copycat#265", "https://github.com/atomix/copycat/issues/265",
-				"A follower in Copycat took the commit index from an empty request, and committed a stale entry of "+
-					"its own."),
+				"A Copycat follower took the commit index from an empty request and committed one of its own stale "+
+					"entries."),
 			related("scylladb#10578", "https://github.com/scylladb/scylladb/issues/10578",
 				"A follower in ScyllaDB also took the leader's commit index without comparing the logs, but from a "+
 					"message that confirms reads, not from AppendEntries."),
 		},
 		"quorum-miscounted": {
 			related("async-raft#143", "https://github.com/async-raft/async-raft/pull/143",
-				"It also took half of the members, rounded down, for a quorum, but only to confirm reads."),
+				"This library also treated half of the members, rounded down, as a quorum, but only when confirming "+
+					"reads."),
 			related("openraft 7d8bf714",
 				"https://github.com/databendlabs/openraft/commit/7d8bf71402949d25fdaf51d801446e53581c6673",
-				"Openraft also committed without a quorum, but because its list of the followers' progress lost its "+
-					"order."),
+				"Openraft also committed without a quorum, but the cause was that its list of follower progress got "+
+					"out of order."),
 		},
 		"ack-own-tail": {
 			same("CCF#6016", "https://github.com/microsoft/CCF/pull/6016",
@@ -131,36 +133,37 @@ func Sources() map[string][]Source {
 		},
 		"deposed-appends": {
 			same("camunda#5360", "https://github.com/camunda/camunda/issues/5360",
-				"A deposed leader in Zeebe appended an entry of its own with the new term; here the entry is a "+
-					"client's request."),
+				"A deposed Zeebe leader appended one of its own entries with the new term; in our example, the entry "+
+					"is a client's request."),
 		},
 		"snapshot-truncates-newer": {
 			same("camunda#6092", "https://github.com/camunda/camunda/issues/6092",
-				"Zeebe truncated the entries after a snapshot that was older than its log, which was found by reading "+
-					"the code."),
+				"Zeebe truncated the entries after a snapshot that was older than its log, a bug that was found by "+
+					"reading the code."),
 		},
 		"snapshot-keeps-conflict": {
 			same("hashicorp/raft#704", "https://github.com/hashicorp/raft/pull/704",
-				"A follower kept a conflicting entry at the snapshot's last index, and then rejected every "+
+				"A follower kept a conflicting entry at the snapshot's last index and then rejected every "+
 					"AppendEntries."),
 		},
 		"snapshot-phantom-config": {
 			related("openraft 7b66adf2",
 				"https://github.com/databendlabs/openraft/commit/7b66adf26cde8c0332918ca036ff805cff55f2df",
-				"There the snapshot was correct, but the member that installed it kept a configuration from an entry "+
-					"that the snapshot had replaced."),
+				"Openraft's snapshot was correct, but the member that installed it kept a configuration from an "+
+					"entry the snapshot had replaced."),
 		},
 		"single-change-2015": {
 			same("raft-dev, July 2015", "https://groups.google.com/g/raft-dev/c/t4xj6dJTP6E",
-				"Ongaro reports this bug in his dissertation's algorithm, and proposes the rule that is missing here."),
+				"Ongaro reports this bug in his dissertation's algorithm and proposes the rule that our example "+
+					"leaves out."),
 			related("openraft#2051", "https://github.com/databendlabs/openraft/pull/2051",
-				"This is no bug report: it adds single-step changes to Openraft together with the check that is "+
-					"missing here."),
+				"This isn't a bug report: it adds single-step changes to Openraft, along with the check that our "+
+					"example leaves out."),
 		},
 		"config-on-apply": {
 			related("etcd#11284", "https://github.com/etcd-io/etcd/issues/11284",
-				"It discusses the risks of etcd's design, in which a configuration takes effect when it is applied; "+
-					"here it does so when it is committed."),
+				"This issue discusses the risks of etcd's design, in which a configuration takes effect when it is "+
+					"applied; in our example, it takes effect when it is committed."),
 		},
 		"voters-removed-first": {
 			same("redpanda#5542", "https://github.com/redpanda-data/redpanda/pull/5542",
@@ -181,15 +184,15 @@ func Sources() map[string][]Source {
 		},
 		"wiped-disk-same-id": {
 			related("cockroach#756", "https://github.com/cockroachdb/cockroach/issues/756",
-				"It describes the same danger for a replica that is removed, deleted and added again under its old "+
-					"ID, not for a wiped disk."),
+				"This issue describes the same danger for a replica that is removed, deleted, and added again under "+
+					"its old ID, rather than for a wiped disk."),
 		},
 		"local-leader-read": {
 			same("etcd#741", "https://github.com/etcd-io/etcd/issues/741",
 				"In 2014, a member of etcd that believed it was the leader served reads from its own state, and "+
 					"Jepsen observed stale values."),
 			related("consul#54", "https://github.com/hashicorp/consul/issues/54",
-				"Consul's leader also served reads from its own state, but relied on a lease that usually ended "+
+				"Consul's leader also served reads from its own state, but it relied on a lease that usually ended "+
 					"before the next election."),
 		},
 		"readindex-too-early": {
@@ -198,9 +201,9 @@ func Sources() map[string][]Source {
 		},
 		"readindex-id-reuse": {
 			related("etcd#21399", "https://github.com/etcd-io/etcd/pull/21399",
-				"There etcd reused the ID of a read when it retried the request, not after a restart."),
+				"etcd reused a read's ID when retrying the request, rather than after a restart."),
 			related("etcd#20418", "https://github.com/etcd-io/etcd/issues/20418",
-				"The stale reads that led to that change appeared after a process was paused, not restarted."),
+				"The stale reads that led to etcd#21399 appeared after a process was paused rather than restarted."),
 		},
 		"lease-read-transfer": {
 			same("openraft#1749", "https://github.com/databendlabs/openraft/pull/1749",
@@ -209,13 +212,13 @@ func Sources() map[string][]Source {
 		},
 		"lease-read-drift": {
 			related("tikv#964", "https://github.com/tikv/tikv/issues/964",
-				"It discusses the risk of clock drift for TiKV's lease reads, which checked no clock at all; here the "+
-					"lease only lacks a margin."),
+				"This issue discusses the risk of clock drift for TiKV's lease reads, which checked no clock at all; "+
+					"in our example, the lease only lacks a safety margin."),
 		},
 		"retry-without-session": {
 			same("Jepsen: jetcd 0.8.2", "https://jepsen.io/analyses/jetcd-0.8.2",
-				"The Java client of etcd retried requests that might have succeeded, so transactions ran twice or "+
-					"seemed to fail."),
+				"etcd's Java client retried requests that might have succeeded, so transactions ran twice or "+
+					"appeared to fail."),
 		},
 		"deposed-revokes-lease": {
 			same("etcd#15247", "https://github.com/etcd-io/etcd/issues/15247",
@@ -224,46 +227,45 @@ func Sources() map[string][]Source {
 		},
 		"lock-without-fencing": {
 			related("Jepsen: etcd 3.4.3", "https://jepsen.io/blog/2020-01-30-etcd-3.4.3",
-				"It finds that etcd's locks can't guarantee mutual exclusion; the bug here is in a client that relies "+
-					"on that."),
+				"Jepsen found that etcd's locks can't guarantee mutual exclusion; in our example, the bug is in a "+
+					"client that assumes they can."),
 		},
 		"progress-overtakes": {
 			same("etcd#15220", "https://github.com/etcd-io/etcd/issues/15220",
-				"A progress notification that a client requested from etcd was not synchronized with the events of "+
-					"its watch."),
+				"When a client requested a progress notification, etcd didn't synchronize it with the watch's events."),
 		},
 		"watch-gap-on-compact": {
 			related("etcd#18089", "https://github.com/etcd-io/etcd/issues/18089",
-				"There a watch silently missed only a deletion at exactly the compacted revision; here it misses all "+
-					"compacted events."),
+				"An etcd watch silently missed only a deletion at exactly the compacted revision; in our example, "+
+					"the watch misses all compacted events."),
 			related("etcd#19179", "https://github.com/etcd-io/etcd/issues/19179",
-				"There a watch missed such a deletion because a restart had dropped its tombstone, not because the "+
-					"watcher lagged."),
+				"An etcd watch missed a deletion at the compacted revision because a restart had dropped its "+
+					"tombstone, not because the watcher lagged."),
 		},
 		"ack-before-fsync": {
 			related("etcd#14370", "https://github.com/etcd-io/etcd/issues/14370",
-				"There etcd also responded before the entry was on disk, but only in clusters with a single member."),
+				"etcd also responded before the entry was on disk, but only in single-member clusters."),
 		},
 		"log-before-term": {
 			related("Openraft's note on I/O ordering",
 				"https://github.com/databendlabs/openraft/commit/2a74b920ac42570e3a68b07cf4da09a5228e83a8",
-				"This design note shows how the wrong order lets an old leader overwrite a committed entry; here the "+
-					"member refuses to start instead."),
+				"This design note shows how the wrong order lets an old leader overwrite a committed entry; in our "+
+					"example, the member refuses to start instead."),
 		},
 		"lying-fsync": {
 			related("Redpanda's post on fsync",
 				"https://redpanda.com/blog/why-fsync-is-needed-for-data-safety-in-kafka-or-non-byzantine-protocols",
-				"It shows that a replicated system can lose data if one node loses unsynced writes, but there fsync "+
-					"is not called, whereas here the disk lies."),
+				"This post shows that a replicated system can lose data if one node loses unsynced writes, but in "+
+					"its case fsync isn't called, whereas in our example the disk lies."),
 		},
 		"fsync-retry": {
 			same("cockroach#37102", "https://github.com/cockroachdb/cockroach/pull/37102",
-				"CockroachDB could sync its log again after a failed sync, and then acknowledge writes that it could "+
-					"not recover."),
+				"CockroachDB could sync its log again after a failed sync and then acknowledge writes it couldn't "+
+					"recover."),
 			related("Percona's post on PostgreSQL and fsync",
 				"https://www.percona.com/blog/2019/02/22/"+
 					"postgresql-fsync-failure-fixed-minor-versions-released-feb-14-2019/",
-				"PostgreSQL also repeated a failed fsync, but for its data files, not for a replicated log."),
+				"PostgreSQL also retried a failed fsync, but for its data files rather than a replicated log."),
 		},
 		"torn-tail-rejected": {
 			same("etcd#5230", "https://github.com/etcd-io/etcd/issues/5230",
@@ -271,15 +273,15 @@ func Sources() map[string][]Source {
 		},
 		"torn-middle-accepted": {
 			related("camunda#6098", "https://github.com/camunda/camunda/issues/6098",
-				"Zeebe also took a checksum mismatch for the end of its log, but there it looked like a truncated "+
-					"entry, not like a torn write."),
+				"Zeebe also mistook a checksum mismatch for the end of its log, but the damage looked like a "+
+					"truncated entry rather than a torn write."),
 			related("Alagappan et al., FAST '18", "https://www.usenix.org/conference/fast18/presentation/alagappan",
-				"The paper shows that LogCabin and ZooKeeper can lose data after storage faults, and is about "+
-					"recovery from those in general, not this one rule."),
+				"The paper shows that LogCabin and ZooKeeper can lose data after storage faults, though it covers "+
+					"recovery from such faults in general rather than this one rule."),
 		},
 		"applied-index-first": {
 			related("etcd#13766", "https://github.com/etcd-io/etcd/issues/13766",
-				"There a crash just after etcd 3.5 had saved the index made it skip an entry; here the data is "+
+				"A crash just after etcd 3.5 had saved the index made it skip an entry; in our example, the data is "+
 					"missing because a snapshot file is damaged."),
 		},
 	}

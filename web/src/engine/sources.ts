@@ -17,11 +17,11 @@ export const sources: Readonly<Record<string, readonly Source[]>> = {
   ],
   "vote-cleared-in-term": [
     { name: "redpanda#19", url: "https://github.com/redpanda-data/redpanda/pull/19", same: true, note: "Redpanda erased its vote whenever it stepped down, even if the term stayed the same." },
-    { name: "camunda#5356", url: "https://github.com/camunda/camunda/issues/5356", same: true, note: "Zeebe reset its vote whenever it updated the known leader, and elected two leaders in one term." },
+    { name: "camunda#5356", url: "https://github.com/camunda/camunda/issues/5356", same: true, note: "Zeebe reset its vote whenever it updated the known leader, and it elected two leaders in one term." },
   ],
   "vote-two-writes": [
-    { name: "willemt/raft#47", url: "https://github.com/willemt/raft/pull/47", same: false, note: "It makes the library save a new term and the cleared vote atomically; before, it saved the term without the vote, whereas here the vote is cleared first." },
-    { name: "hashicorp/raft#661", url: "https://github.com/hashicorp/raft/issues/661", same: false, note: "It also warns of separate writes, but there the term is saved first, whereas here the vote is." },
+    { name: "willemt/raft#47", url: "https://github.com/willemt/raft/pull/47", same: false, note: "This change makes the library save a new term and the cleared vote atomically; it used to save the term without the vote, whereas our example clears the vote first." },
+    { name: "hashicorp/raft#661", url: "https://github.com/hashicorp/raft/issues/661", same: false, note: "This issue also warns about separate writes, but the library saves the term first, whereas our example saves the vote first." },
   ],
   "duplicate-vote-counted": [
     { name: "xraft#27", url: "https://github.com/xnnyygn/xraft/issues/27", same: true, note: "XRaft counted granted votes without recording who sent them; its maintainer doubts that a response can arrive twice there." },
@@ -30,39 +30,39 @@ export const sources: Readonly<Record<string, readonly Source[]>> = {
     { name: "little-raft#44", url: "https://github.com/andreev-io/little-raft/issues/44", same: true, note: "A candidate in Little Raft did not ignore votes with a lower term." },
   ],
   "uptodate-by-length": [
-    { name: "noraft#22", url: "https://github.com/sile/noraft/pull/22", same: true, note: "The vote handler of noraft compared only the last index, and ignored the last term." },
-    { name: "openraft a48a3282", url: "https://github.com/databendlabs/openraft/commit/a48a3282c58bdcae3309545a06431aecf3e65db8", same: false, note: "There the comparison was too strict instead of too lax, so nobody could be elected." },
+    { name: "noraft#22", url: "https://github.com/sile/noraft/pull/22", same: true, note: "The vote handler in noraft compared only the last index and ignored the last term." },
+    { name: "openraft a48a3282", url: "https://github.com/databendlabs/openraft/commit/a48a3282c58bdcae3309545a06431aecf3e65db8", same: false, note: "Openraft's comparison was too strict rather than too lax, so nobody could be elected." },
   ],
   "prevote-deadlock": [
-    { name: "etcd#8501", url: "https://github.com/etcd-io/etcd/issues/8501", same: false, note: "A member with a higher term and a shorter log silently dropped messages there too, but this blocked an election, whereas here a leader exists." },
-    { name: "etcd#8243", url: "https://github.com/etcd-io/etcd/issues/8243", same: false, note: "There a member ignored the pre-vote responses of one with a lower term, so no leader could be elected; here it ignores a leader." },
+    { name: "etcd#8501", url: "https://github.com/etcd-io/etcd/issues/8501", same: false, note: "An etcd member with a higher term and a shorter log also silently dropped messages, but that blocked an election, whereas our example has a leader." },
+    { name: "etcd#8243", url: "https://github.com/etcd-io/etcd/issues/8243", same: false, note: "An etcd member ignored pre-vote responses from a member with a lower term, so no leader could be elected; in our example, the member ignores a leader." },
   ],
   "partial-partition": [
-    { name: "Cloudflare's incident of November 2020", url: "https://blog.cloudflare.com/a-byzantine-failure-in-the-real-world/", same: false, note: "One member of etcd also lost only its link to the leader and kept starting elections, but it did not win them, whereas here it does." },
+    { name: "Cloudflare's incident of November 2020", url: "https://blog.cloudflare.com/a-byzantine-failure-in-the-real-world/", same: false, note: "One etcd member also lost only its link to the leader and kept starting elections, but unlike in our example, it didn't win them." },
   ],
   "commit-old-term": [
-    { name: "logcabin#44", url: "https://github.com/logcabin/logcabin/issues/44", same: true, note: "LogCabin committed an entry as soon as a quorum stored it, whatever its term." },
-    { name: "the Raft paper, Figure 8", url: "https://raft.github.io/raft.pdf", same: false, note: "The paper does not have the bug: it uses this situation to explain why the rule is needed." },
+    { name: "logcabin#44", url: "https://github.com/logcabin/logcabin/issues/44", same: true, note: "LogCabin committed an entry as soon as a quorum stored it, regardless of its term." },
+    { name: "the Raft paper, Figure 8", url: "https://raft.github.io/raft.pdf", same: false, note: "The paper doesn't have the bug, but it uses this situation to explain why the rule is needed." },
   ],
   "heartbeat-truncates": [
     { name: "willemt/raft#37", url: "https://github.com/willemt/raft/issues/37", same: true, note: "An AppendEntries without entries deleted the entries after its previous index, although they had been acknowledged." },
   ],
   "truncate-without-conflict": [
-    { name: "openraft 9540c904", url: "https://github.com/databendlabs/openraft/commit/9540c904da4ae005baec01868e01016f3bc76810", same: true, note: "Openraft deleted everything after the previous index before appending; there it was a crash between the two steps that lost an entry." },
+    { name: "openraft 9540c904", url: "https://github.com/databendlabs/openraft/commit/9540c904da4ae005baec01868e01016f3bc76810", same: true, note: "Openraft deleted everything after the previous index before appending, though in its case a crash between the two steps is what lost an entry." },
   ],
   "prev-term-unchecked": [
-    { name: "lightraft#11", url: "https://github.com/jasonrogena/lightraft/pull/11", same: false, note: "Lightraft skipped the whole consistency check, whereas here only the term is not compared." },
+    { name: "lightraft#11", url: "https://github.com/jasonrogena/lightraft/pull/11", same: false, note: "Lightraft skipped the whole consistency check, whereas our example skips only the term comparison." },
   ],
   "conflict-tail-kept": [
-    { name: "mofa#1151", url: "https://github.com/mofa-org/mofa/pull/1151", same: true, note: "MoFA's gateway replaced conflicting entries in place, and kept the entries after them." },
+    { name: "mofa#1151", url: "https://github.com/mofa-org/mofa/pull/1151", same: true, note: "MoFA's gateway replaced conflicting entries in place and kept the entries after them." },
   ],
   "commit-past-verified": [
-    { name: "copycat#265", url: "https://github.com/atomix/copycat/issues/265", same: true, note: "A follower in Copycat took the commit index from an empty request, and committed a stale entry of its own." },
+    { name: "copycat#265", url: "https://github.com/atomix/copycat/issues/265", same: true, note: "A Copycat follower took the commit index from an empty request and committed one of its own stale entries." },
     { name: "scylladb#10578", url: "https://github.com/scylladb/scylladb/issues/10578", same: false, note: "A follower in ScyllaDB also took the leader's commit index without comparing the logs, but from a message that confirms reads, not from AppendEntries." },
   ],
   "quorum-miscounted": [
-    { name: "async-raft#143", url: "https://github.com/async-raft/async-raft/pull/143", same: false, note: "It also took half of the members, rounded down, for a quorum, but only to confirm reads." },
-    { name: "openraft 7d8bf714", url: "https://github.com/databendlabs/openraft/commit/7d8bf71402949d25fdaf51d801446e53581c6673", same: false, note: "Openraft also committed without a quorum, but because its list of the followers' progress lost its order." },
+    { name: "async-raft#143", url: "https://github.com/async-raft/async-raft/pull/143", same: false, note: "This library also treated half of the members, rounded down, as a quorum, but only when confirming reads." },
+    { name: "openraft 7d8bf714", url: "https://github.com/databendlabs/openraft/commit/7d8bf71402949d25fdaf51d801446e53581c6673", same: false, note: "Openraft also committed without a quorum, but the cause was that its list of follower progress got out of order." },
   ],
   "ack-own-tail": [
     { name: "CCF#6016", url: "https://github.com/microsoft/CCF/pull/6016", same: true, note: "A follower in CCF acknowledged its own last index instead of the last index of the request, which is one of two bugs fixed here." },
@@ -72,23 +72,23 @@ export const sources: Readonly<Record<string, readonly Source[]>> = {
     { name: "CCF#7620", url: "https://github.com/microsoft/CCF/pull/7620", same: false, note: "A member of CCF also removed an acknowledged entry when it became a follower, but that entry could not be committed yet, and replication stalled instead." },
   ],
   "deposed-appends": [
-    { name: "camunda#5360", url: "https://github.com/camunda/camunda/issues/5360", same: true, note: "A deposed leader in Zeebe appended an entry of its own with the new term; here the entry is a client's request." },
+    { name: "camunda#5360", url: "https://github.com/camunda/camunda/issues/5360", same: true, note: "A deposed Zeebe leader appended one of its own entries with the new term; in our example, the entry is a client's request." },
   ],
   "snapshot-truncates-newer": [
-    { name: "camunda#6092", url: "https://github.com/camunda/camunda/issues/6092", same: true, note: "Zeebe truncated the entries after a snapshot that was older than its log, which was found by reading the code." },
+    { name: "camunda#6092", url: "https://github.com/camunda/camunda/issues/6092", same: true, note: "Zeebe truncated the entries after a snapshot that was older than its log, a bug that was found by reading the code." },
   ],
   "snapshot-keeps-conflict": [
-    { name: "hashicorp/raft#704", url: "https://github.com/hashicorp/raft/pull/704", same: true, note: "A follower kept a conflicting entry at the snapshot's last index, and then rejected every AppendEntries." },
+    { name: "hashicorp/raft#704", url: "https://github.com/hashicorp/raft/pull/704", same: true, note: "A follower kept a conflicting entry at the snapshot's last index and then rejected every AppendEntries." },
   ],
   "snapshot-phantom-config": [
-    { name: "openraft 7b66adf2", url: "https://github.com/databendlabs/openraft/commit/7b66adf26cde8c0332918ca036ff805cff55f2df", same: false, note: "There the snapshot was correct, but the member that installed it kept a configuration from an entry that the snapshot had replaced." },
+    { name: "openraft 7b66adf2", url: "https://github.com/databendlabs/openraft/commit/7b66adf26cde8c0332918ca036ff805cff55f2df", same: false, note: "Openraft's snapshot was correct, but the member that installed it kept a configuration from an entry the snapshot had replaced." },
   ],
   "single-change-2015": [
-    { name: "raft-dev, July 2015", url: "https://groups.google.com/g/raft-dev/c/t4xj6dJTP6E", same: true, note: "Ongaro reports this bug in his dissertation's algorithm, and proposes the rule that is missing here." },
-    { name: "openraft#2051", url: "https://github.com/databendlabs/openraft/pull/2051", same: false, note: "This is no bug report: it adds single-step changes to Openraft together with the check that is missing here." },
+    { name: "raft-dev, July 2015", url: "https://groups.google.com/g/raft-dev/c/t4xj6dJTP6E", same: true, note: "Ongaro reports this bug in his dissertation's algorithm and proposes the rule that our example leaves out." },
+    { name: "openraft#2051", url: "https://github.com/databendlabs/openraft/pull/2051", same: false, note: "This isn't a bug report: it adds single-step changes to Openraft, along with the check that our example leaves out." },
   ],
   "config-on-apply": [
-    { name: "etcd#11284", url: "https://github.com/etcd-io/etcd/issues/11284", same: false, note: "It discusses the risks of etcd's design, in which a configuration takes effect when it is applied; here it does so when it is committed." },
+    { name: "etcd#11284", url: "https://github.com/etcd-io/etcd/issues/11284", same: false, note: "This issue discusses the risks of etcd's design, in which a configuration takes effect when it is applied; in our example, it takes effect when it is committed." },
   ],
   "voters-removed-first": [
     { name: "redpanda#5542", url: "https://github.com/redpanda-data/redpanda/pull/5542", same: true, note: "While Redpanda replaced one of three members, the new configuration had only two voters and tolerated no failure." },
@@ -101,62 +101,62 @@ export const sources: Readonly<Record<string, readonly Source[]>> = {
     { name: "raft-rs#584", url: "https://github.com/tikv/raft-rs/pull/584", same: true, note: "A removed leader in raft-rs kept sending heartbeats, which prevented the others from electing a new one." },
   ],
   "wiped-disk-same-id": [
-    { name: "cockroach#756", url: "https://github.com/cockroachdb/cockroach/issues/756", same: false, note: "It describes the same danger for a replica that is removed, deleted and added again under its old ID, not for a wiped disk." },
+    { name: "cockroach#756", url: "https://github.com/cockroachdb/cockroach/issues/756", same: false, note: "This issue describes the same danger for a replica that is removed, deleted, and added again under its old ID, rather than for a wiped disk." },
   ],
   "local-leader-read": [
     { name: "etcd#741", url: "https://github.com/etcd-io/etcd/issues/741", same: true, note: "In 2014, a member of etcd that believed it was the leader served reads from its own state, and Jepsen observed stale values." },
-    { name: "consul#54", url: "https://github.com/hashicorp/consul/issues/54", same: false, note: "Consul's leader also served reads from its own state, but relied on a lease that usually ended before the next election." },
+    { name: "consul#54", url: "https://github.com/hashicorp/consul/issues/54", same: false, note: "Consul's leader also served reads from its own state, but it relied on a lease that usually ended before the next election." },
   ],
   "readindex-too-early": [
     { name: "etcd#7331", url: "https://github.com/etcd-io/etcd/issues/7331", same: true, note: "A new leader in etcd used its commit index for reads before it had committed an entry in its term." },
   ],
   "readindex-id-reuse": [
-    { name: "etcd#21399", url: "https://github.com/etcd-io/etcd/pull/21399", same: false, note: "There etcd reused the ID of a read when it retried the request, not after a restart." },
-    { name: "etcd#20418", url: "https://github.com/etcd-io/etcd/issues/20418", same: false, note: "The stale reads that led to that change appeared after a process was paused, not restarted." },
+    { name: "etcd#21399", url: "https://github.com/etcd-io/etcd/pull/21399", same: false, note: "etcd reused a read's ID when retrying the request, rather than after a restart." },
+    { name: "etcd#20418", url: "https://github.com/etcd-io/etcd/issues/20418", same: false, note: "The stale reads that led to etcd#21399 appeared after a process was paused rather than restarted." },
   ],
   "lease-read-transfer": [
     { name: "openraft#1749", url: "https://github.com/databendlabs/openraft/pull/1749", same: true, note: "Openraft kept serving lease reads during a leadership transfer, while the new leader could already commit." },
   ],
   "lease-read-drift": [
-    { name: "tikv#964", url: "https://github.com/tikv/tikv/issues/964", same: false, note: "It discusses the risk of clock drift for TiKV's lease reads, which checked no clock at all; here the lease only lacks a margin." },
+    { name: "tikv#964", url: "https://github.com/tikv/tikv/issues/964", same: false, note: "This issue discusses the risk of clock drift for TiKV's lease reads, which checked no clock at all; in our example, the lease only lacks a safety margin." },
   ],
   "retry-without-session": [
-    { name: "Jepsen: jetcd 0.8.2", url: "https://jepsen.io/analyses/jetcd-0.8.2", same: true, note: "The Java client of etcd retried requests that might have succeeded, so transactions ran twice or seemed to fail." },
+    { name: "Jepsen: jetcd 0.8.2", url: "https://jepsen.io/analyses/jetcd-0.8.2", same: true, note: "etcd's Java client retried requests that might have succeeded, so transactions ran twice or appeared to fail." },
   ],
   "deposed-revokes-lease": [
     { name: "etcd#15247", url: "https://github.com/etcd-io/etcd/issues/15247", same: true, note: "An etcd leader that was stuck in fdatasync revoked leases that clients had kept alive at the new leader." },
   ],
   "lock-without-fencing": [
-    { name: "Jepsen: etcd 3.4.3", url: "https://jepsen.io/blog/2020-01-30-etcd-3.4.3", same: false, note: "It finds that etcd's locks can't guarantee mutual exclusion; the bug here is in a client that relies on that." },
+    { name: "Jepsen: etcd 3.4.3", url: "https://jepsen.io/blog/2020-01-30-etcd-3.4.3", same: false, note: "Jepsen found that etcd's locks can't guarantee mutual exclusion; in our example, the bug is in a client that assumes they can." },
   ],
   "progress-overtakes": [
-    { name: "etcd#15220", url: "https://github.com/etcd-io/etcd/issues/15220", same: true, note: "A progress notification that a client requested from etcd was not synchronized with the events of its watch." },
+    { name: "etcd#15220", url: "https://github.com/etcd-io/etcd/issues/15220", same: true, note: "When a client requested a progress notification, etcd didn't synchronize it with the watch's events." },
   ],
   "watch-gap-on-compact": [
-    { name: "etcd#18089", url: "https://github.com/etcd-io/etcd/issues/18089", same: false, note: "There a watch silently missed only a deletion at exactly the compacted revision; here it misses all compacted events." },
-    { name: "etcd#19179", url: "https://github.com/etcd-io/etcd/issues/19179", same: false, note: "There a watch missed such a deletion because a restart had dropped its tombstone, not because the watcher lagged." },
+    { name: "etcd#18089", url: "https://github.com/etcd-io/etcd/issues/18089", same: false, note: "An etcd watch silently missed only a deletion at exactly the compacted revision; in our example, the watch misses all compacted events." },
+    { name: "etcd#19179", url: "https://github.com/etcd-io/etcd/issues/19179", same: false, note: "An etcd watch missed a deletion at the compacted revision because a restart had dropped its tombstone, not because the watcher lagged." },
   ],
   "ack-before-fsync": [
-    { name: "etcd#14370", url: "https://github.com/etcd-io/etcd/issues/14370", same: false, note: "There etcd also responded before the entry was on disk, but only in clusters with a single member." },
+    { name: "etcd#14370", url: "https://github.com/etcd-io/etcd/issues/14370", same: false, note: "etcd also responded before the entry was on disk, but only in single-member clusters." },
   ],
   "log-before-term": [
-    { name: "Openraft's note on I/O ordering", url: "https://github.com/databendlabs/openraft/commit/2a74b920ac42570e3a68b07cf4da09a5228e83a8", same: false, note: "This design note shows how the wrong order lets an old leader overwrite a committed entry; here the member refuses to start instead." },
+    { name: "Openraft's note on I/O ordering", url: "https://github.com/databendlabs/openraft/commit/2a74b920ac42570e3a68b07cf4da09a5228e83a8", same: false, note: "This design note shows how the wrong order lets an old leader overwrite a committed entry; in our example, the member refuses to start instead." },
   ],
   "lying-fsync": [
-    { name: "Redpanda's post on fsync", url: "https://redpanda.com/blog/why-fsync-is-needed-for-data-safety-in-kafka-or-non-byzantine-protocols", same: false, note: "It shows that a replicated system can lose data if one node loses unsynced writes, but there fsync is not called, whereas here the disk lies." },
+    { name: "Redpanda's post on fsync", url: "https://redpanda.com/blog/why-fsync-is-needed-for-data-safety-in-kafka-or-non-byzantine-protocols", same: false, note: "This post shows that a replicated system can lose data if one node loses unsynced writes, but in its case fsync isn't called, whereas in our example the disk lies." },
   ],
   "fsync-retry": [
-    { name: "cockroach#37102", url: "https://github.com/cockroachdb/cockroach/pull/37102", same: true, note: "CockroachDB could sync its log again after a failed sync, and then acknowledge writes that it could not recover." },
-    { name: "Percona's post on PostgreSQL and fsync", url: "https://www.percona.com/blog/2019/02/22/postgresql-fsync-failure-fixed-minor-versions-released-feb-14-2019/", same: false, note: "PostgreSQL also repeated a failed fsync, but for its data files, not for a replicated log." },
+    { name: "cockroach#37102", url: "https://github.com/cockroachdb/cockroach/pull/37102", same: true, note: "CockroachDB could sync its log again after a failed sync and then acknowledge writes it couldn't recover." },
+    { name: "Percona's post on PostgreSQL and fsync", url: "https://www.percona.com/blog/2019/02/22/postgresql-fsync-failure-fixed-minor-versions-released-feb-14-2019/", same: false, note: "PostgreSQL also retried a failed fsync, but for its data files rather than a replicated log." },
   ],
   "torn-tail-rejected": [
     { name: "etcd#5230", url: "https://github.com/etcd-io/etcd/issues/5230", same: true, note: "Members of etcd refused to start after a crash had torn the last record of their log." },
   ],
   "torn-middle-accepted": [
-    { name: "camunda#6098", url: "https://github.com/camunda/camunda/issues/6098", same: false, note: "Zeebe also took a checksum mismatch for the end of its log, but there it looked like a truncated entry, not like a torn write." },
-    { name: "Alagappan et al., FAST '18", url: "https://www.usenix.org/conference/fast18/presentation/alagappan", same: false, note: "The paper shows that LogCabin and ZooKeeper can lose data after storage faults, and is about recovery from those in general, not this one rule." },
+    { name: "camunda#6098", url: "https://github.com/camunda/camunda/issues/6098", same: false, note: "Zeebe also mistook a checksum mismatch for the end of its log, but the damage looked like a truncated entry rather than a torn write." },
+    { name: "Alagappan et al., FAST '18", url: "https://www.usenix.org/conference/fast18/presentation/alagappan", same: false, note: "The paper shows that LogCabin and ZooKeeper can lose data after storage faults, though it covers recovery from such faults in general rather than this one rule." },
   ],
   "applied-index-first": [
-    { name: "etcd#13766", url: "https://github.com/etcd-io/etcd/issues/13766", same: false, note: "There a crash just after etcd 3.5 had saved the index made it skip an entry; here the data is missing because a snapshot file is damaged." },
+    { name: "etcd#13766", url: "https://github.com/etcd-io/etcd/issues/13766", same: false, note: "A crash just after etcd 3.5 had saved the index made it skip an entry; in our example, the data is missing because a snapshot file is damaged." },
   ],
 };
