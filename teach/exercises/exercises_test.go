@@ -348,8 +348,8 @@ func TestAnswerFileErrors(t *testing.T) {
 		"choose If not, start ovre": `did you mean "If not, start over"?`,
 		"txn order\ntxn order":      `line 2, column 1: the transaction "order" is defined twice`,
 		"choose If not, give up\nchoose If not, start over":             "line 2, column 1: this choice is made twice",
-		"choose Write only if the store sees 3 as it writes\ntxn order": "takes the place of this choice",
-		"choose If not, give up\ntxn order\nif mod(pizzas) == 3":        "line 3, column 1: etcd compares only",
+		"choose Write only if the store sees 3 as it writes\ntxn order": "replaces this choice",
+		"choose If not, give up\ntxn order\nif mod(pizzas) == 3":        "line 3, column 1: etcd only supports",
 	} {
 		if _, err := Grade(open(t, "cas-1-missing-pizza"), file); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: error %v; want %q", file, err, want)

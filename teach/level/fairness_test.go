@@ -160,12 +160,12 @@ func TestDuplicates(t *testing.T) {
 func TestSurprisesAreExplained(t *testing.T) {
 	for _, test := range []struct{ lesson, moves, want string }{
 		{"2", "cut S1; write Ann sushi S1; join S1", "S1 keeps sushi for now"},
-		{"5", "ask S1; reboot S2; ask S3", "S1 has won the same term, and keeps its crown"},
+		{"5", "ask S1; reboot S2; ask S3", "S1 has won the same term and is still a leader"},
 		{"5", "ask S1; ask S3; ask S3; write Ann pizza S1", "S1 isn’t the leader, so Ann goes to S3"},
 		{"7", "join S3; ask S3", "S1 and S2 store cola"},
 		{"8", "restart S3; ask S3; read Bob S3", "has committed its log without sushi"},
 		{"8", "ask S1; wait", "S2 hears that sushi is committed"},
-		{"9", "cut S1; ask S2", "S1 has not heard of that yet, and keeps its crown"},
+		{"9", "cut S1; ask S2", "S1 has missed that election and is still a leader"},
 	} {
 		v := dareOf(t, test.lesson).view(t, Query{Moves: strings.Split(test.moves, "; ")})
 		if story := fmt.Sprint(v.Story); !strings.Contains(story, test.want) {
@@ -197,7 +197,7 @@ func isHarmed(v *View) bool {
 // decisionsOfLesson matches the sentences in which the rule of a lesson decides.
 var decisionsOfLesson = map[string]*regexp.Regexp{
 	"06": regexp.MustCompile(`has missed a write|logs? (is|are) (newer|longer)`),
-	"08": regexp.MustCompile(`does not count them|appends an empty one`),
+	"08": regexp.MustCompile(`doesn’t count those copies|appends an empty one`),
 	"09": regexp.MustCompile(`hears from too few`),
 }
 

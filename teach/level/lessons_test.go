@@ -343,7 +343,7 @@ func TestGradeScenario(t *testing.T) {
 		{"6", "rule quorum true; at 4s client Ann@S3 put lunch sushi", "harms no client"},
 		{"2", "at 2s timeout S2; at 3s isolate S2; at 4s client Bob@S2 put x 1; at 5s timeout S1", "but then Bob read"},
 		// The console's client counts, and so does damage that later faults hide.
-		{"9", "at 2s isolate S3; at 3s client you@S1 put lunch sushi; at 4s crash S1 S2 S3", "Cleo was told OK"},
+		{"9", "at 2s isolate S3; at 3s client you@S1 put lunch sushi; at 4s crash S1 S2 S3", "Cleo got an OK"},
 		{"12", "at 2s isolate S2; at 3s timeout S2; at 4s heal; at 5s client Ann@S1 put x 1; at 6s crash S1 S2", "isn’t served"},
 		// A redirect is no outage, with or without the rule.
 		{"12", "at 2s timeout S3; at 5s client Ann@S1 put lunch pizza", "harms no client"},

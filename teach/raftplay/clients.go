@@ -178,7 +178,7 @@ func harmOf(w *raftsim.World, i int) *Harm {
 	return nil
 }
 
-// Contrast returns a sentence such as "Ann was told OK for “sushi”, but then Bob read “pizza”." earlier must be a put
+// Contrast returns a sentence such as "Ann got an OK for “sushi”, but then Bob read “pizza”." earlier must be a put
 // or a get that had succeeded when read was sent, and read a get of the same key that has returned another value.
 // Otherwise, the result is "".
 func Contrast(earlier, read *record.Op) string {
@@ -196,12 +196,12 @@ func Contrast(earlier, read *record.Op) string {
 		}
 		return "“" + formatPair(key, value) + "”"
 	}
-	told := quote(other)
+	verb := "read"
 	if wasWrite {
-		told = "OK for " + told
+		verb = "got an OK for"
 	}
-	return fmt.Sprintf("%s was told %s, but then %s read %s.",
-		DisplayName(earlier.Name), told, DisplayName(read.Name), quote(value))
+	return fmt.Sprintf("%s %s %s, but then %s read %s.",
+		DisplayName(earlier.Name), verb, quote(other), DisplayName(read.Name), quote(value))
 }
 
 // precedes reports whether a had succeeded when b was sent.

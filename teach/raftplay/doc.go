@@ -14,9 +14,9 @@
 // Heartbeats that change nothing are omitted. So is everything outside the recorder's topics, which means that a page
 // can't draw what its lesson has not introduced.
 //
-// A turn also has sentences, such as "S2 says no: its log is longer". The recorder finds such a reason by applying the
-// cluster's own rules to the member's state before the decision, so it is true under a wrong rule too. Where it finds
-// none, it says only what has happened.
+// A turn also has sentences, such as "S2 won’t vote for S3: its own log is longer". The recorder finds such a reason by
+// applying the cluster's own rules to the member's state before the decision, so it is true under a wrong rule too.
+// Where it finds none, it says only what has happened.
 //
 // The pages differ in how much they explain. Each difference is a field of [Options], so the narrator never asks which
 // page it works for.
@@ -34,11 +34,11 @@
 //     the learner has to expose one.
 //   - A sentence is routine if it says only that a request or an election went as usual.
 //   - A tag says what a sentence is about, so that rewording it never changes what the narrator does. To withdraw a
-//     sentence is to delete it from the current turn, as the response to a read does with "Ann asks S1".
+//     sentence is to delete it from the current turn, as the response to a read does with "Ann sends a read to S1".
 //   - A sentence about an election is moot if its message turned out to change nothing; see findMoot.
 //   - A fact is news if it has not been reported yet; see factSet.
 //
-// The sentences use the lessons' words: a leader has a "crown", and a member's "plan" is its value of [LunchKey].
+// In the lessons' sentences, a member's "plan" is its value of [LunchKey].
 //
 // In the narrate files, a describe method adds sentences to the current turn, and a format or name function only
 // returns text. In messages.go, a describe method returns the arrow for a message.

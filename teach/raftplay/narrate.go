@@ -221,7 +221,7 @@ func (r *Recorder) describe(e *trace.Event) {
 	case trace.MembersChanged:
 		r.describeMembers(e.Members)
 	case trace.ReconfigureBlocked:
-		r.addFallback(fmt.Sprint("the change of members waits ", e.Err)) // the trace quotes the scenario's syntax
+		r.addFallback(fmt.Sprint("the membership change is waiting ", e.Err)) // the trace quotes the scenario's syntax
 	case trace.DiskFailed:
 		r.describeDiskFailure(e)
 	case trace.ActionDone:
@@ -234,7 +234,8 @@ func (r *Recorder) describe(e *trace.Event) {
 		r.describeViolation()
 	case trace.LockClaimed, trace.LockReleased: // only workloads report these
 	case trace.MemberRemoved:
-		r.addAbout(e.Member, "stops for good: it is no longer a member", "stop for good: they are no longer members")
+		r.addAbout(e.Member, "shuts down because it’s no longer a member",
+			"shut down because they’re no longer members")
 	case trace.DiskSynced:
 		isOwn := func(x waitingRequest) bool { return x.leader == e.Member && !x.isCommitted }
 		if slices.ContainsFunc(r.waiting, isOwn) {

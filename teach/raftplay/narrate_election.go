@@ -46,7 +46,7 @@ func (r *Recorder) isOver(a attempt) bool {
 // term, which e.Reason gives.
 func (r *Recorder) describeStepDown(e *trace.Event) {
 	if e.Term == r.before[e.Member].Term {
-		r.addAbout(e.Member, withReason("gives up its crown", e.Reason), "").tag.kind = aftermath
+		r.addAbout(e.Member, withReason("steps down", e.Reason), "").tag.kind = aftermath
 		return
 	}
 
@@ -59,8 +59,8 @@ func (r *Recorder) describeStepDown(e *trace.Event) {
 	if cause := r.delivery(); cause != nil {
 		news += " from " + raft.Name(cause.Member)
 	}
-	news = " of " + news + ", and "
-	s := r.addAbout(e.Member, "learns"+news+"gives up its crown", "learn"+news+"give up their crowns")
+	news = " of " + news + " and "
+	s := r.addAbout(e.Member, "learns"+news+"steps down", "learn"+news+"step down")
 	s.tag.kind = aftermath
 }
 
@@ -98,7 +98,7 @@ func (r *Recorder) describeFollower(e *trace.Event) {
 	switch {
 	case isRecent && (r.winner != 0 || r.SummarizesReplication):
 	case leader != 0 && e.Before == raft.PreCandidate && hasKeptTerm && r.ExplainsSettings:
-		follows += ": with PreVote, asking has started no new term"
+		follows += ". Thanks to PreVote, it never started a new term"
 		r.addAbout(e.Member, "follows "+follows, "follow "+follows)
 	case r.SummarizesReplication:
 	case leader != 0 && (isNewTerm || wasCandidate):
@@ -147,7 +147,7 @@ func (r *Recorder) describeWin(e *trace.Event) {
 	r.repeaters = nil
 	r.outcome = ""
 	if e.Term > 1 { // the first election is only the start of the cluster
-		r.outcome = fmt.Sprintf("%s leads now, in term %d.", raft.Name(e.Member), e.Term)
+		r.outcome = fmt.Sprintf("%s now leads term %d.", raft.Name(e.Member), e.Term)
 	}
 	r.foldElections()
 
@@ -162,7 +162,7 @@ func (r *Recorder) describeWin(e *trace.Event) {
 	}
 	members := r.before[e.Member].Members
 	if voters := len(members.Voters); r.Quorum(voters) == 1 {
-		text += " once it has its own vote"
+		text += " with only its own vote"
 	} else if !members.Joint() {
 		text += fmt.Sprintf(" once it has %d of %d votes", r.Quorum(voters), voters)
 	}
@@ -175,7 +175,7 @@ func (r *Recorder) describeWin(e *trace.Event) {
 	})
 
 	if len(r.leases) > 0 {
-		r.add("It does not know when the leases were last renewed, so it extends them.").tag.kind = aftermath
+		r.add("The new leader extends all leases, not knowing when they were last renewed.").tag.kind = aftermath
 	}
 }
 
@@ -200,12 +200,12 @@ func (r *Recorder) describeRivals() {
 	}
 
 	for _, id := range r.world.MemberIDs() {
-		reason := "not heard of that yet"
+		reason := "missed that election"
 		if r.Shows(Terms) && r.state(id).Term == r.state(r.winner).Term {
 			reason = "won the same term"
 		}
 		if id != r.winner && leads(id) {
-			r.addAbout(id, "has "+reason+", and keeps its crown", "have "+reason+", and keep their crowns")
+			r.addAbout(id, "has "+reason+" and is still a leader", "have "+reason+" and are still leaders")
 		}
 	}
 }
@@ -222,8 +222,8 @@ func (r *Recorder) summarizeElections() (sentences []sentence) {
 		s.IsRoutine = isMoot[i]
 
 		if s.hasTimedOut && !isMoot[i] && !hasCause[s.subject] {
-			s.Text = "hears no leader, and " + s.Text
-			s.plural = "hear no leader, and " + s.plural
+			s.Text = "times out and " + s.Text
+			s.plural = "time out and " + s.plural
 			hasCause[s.subject] = true
 		}
 		sentences = append(sentences, s)

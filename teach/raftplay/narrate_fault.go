@@ -56,19 +56,19 @@ func (r *Recorder) describeQuorum() {
 	reached := len(r.reachableVoters(leader))
 	voters := len(r.state(leader).Members.Voters)
 	hasQuorum := r.rules.IsQuorum(reached, voters)
-	side := fmt.Sprintf("The leader, %s, has %d of %d on its side", raft.Name(leader), reached, voters)
+	side := fmt.Sprintf("%s, the leader, has %d of %d voters on its side", raft.Name(leader), reached, voters)
 	switch {
 	case !hasQuorum && !r.world.Config().Options.CheckQuorum:
-		text := "%s: no quorum. Unlike etcd, %s doesn’t check that, and keeps its crown."
+		text := "%s. That’s not a quorum, but unlike etcd, %s never checks, so it doesn’t step down."
 		r.add(text, side, raft.Name(leader)).tag.kind = quorumCount
 		if followers := r.oneWayFollowers(leader); len(followers) > 0 {
-			subject := listMembers(followers) + english.Plural(len(followers), " still gets", " still get")
-			r.add("%s its heartbeats, so nobody takes over.", subject).tag.kind = quorumCount
+			subject := listMembers(followers) + english.Plural(len(followers), " still receives", " still receive")
+			r.add("%s %s’s heartbeats, so nobody takes over.", subject, raft.Name(leader)).tag.kind = quorumCount
 		}
 	case !hasQuorum:
-		r.add("%s: no quorum.", side).tag.kind = quorumCount
+		r.add("%s, which isn’t a quorum.", side).tag.kind = quorumCount
 	case reached < voters:
-		r.add("%s: still a quorum.", side).tag.kind = quorumCount
+		r.add("%s, which is still a quorum.", side).tag.kind = quorumCount
 	}
 }
 
@@ -107,13 +107,13 @@ func (r *Recorder) describeStart(e *trace.Event) {
 	case isFirstStart:
 		r.add("%s starts with an empty disk.", name)
 	case vote != 0 && !isRemembered && r.Shows(Elections):
-		r.add("%s is back, and has forgotten its vote for %s.", name, whom).IsDecision = true
+		r.add("%s is back but has forgotten its vote for %s.", name, whom).IsDecision = true
 	case vote != 0 && r.Shows(Votes):
-		r.add("%s is back, and finds its vote for %s on its disk.", name, whom).IsDecision = true
+		r.add("%s is back and finds its vote for %s on disk.", name, whom).IsDecision = true
 	case r.Shows(Terms) && r.Shows(Logs):
 		r.withdraw(tag{kind: quorumCount}) // the count may no longer be true
-		disk := fmt.Sprintf(", with term %d and a log up to #%d from", e.Term, e.Index)
-		r.addAbout(e.Member, "starts as a follower"+disk+" its disk", "start as followers"+disk+" their disks")
+		disk := fmt.Sprintf(", loading term %d and a log up to #%d from disk", e.Term, e.Index)
+		r.addAbout(e.Member, "starts as a follower"+disk, "start as followers"+disk)
 		clear(r.saidOfElection)
 	default:
 		r.add("%s is back.", name)
@@ -122,7 +122,7 @@ func (r *Recorder) describeStart(e *trace.Event) {
 	// The commitIndex is not saved, so the member can't apply its log until a leader says what is committed.
 	hasLostPlan := e.Index > 0 && r.beforeCrash[e.Member].Commit > 0
 	if r.Shows(Values) && hasLostPlan {
-		r.add("It gets its plan back when a leader confirms its log.")
+		r.add("%s will get its plan back once a leader confirms its log.", name)
 	}
 }
 
@@ -148,10 +148,10 @@ func (r *Recorder) describeAction(e *trace.Event) {
 		defer r.describeQuorum() // the consequence follows the sentence about the action
 	case action.Flap:
 		defer r.describeQuorum()
-		text := "A flapping connection is down now. Each outage lasts %v, and the election timeout is %s."
+		text := "A flapping connection has gone down. Each outage lasts %v, and the election timeout is %s."
 		r.add(text, a.Period, formatRange(r.world.Config().Timing.Election))
 	case action.RestoreSnapshot:
-		r.add("A restored cluster has only the writes from before the backup, and ignores the other members.")
+		r.add("The restored cluster has only the writes from before the backup, and it ignores the other members.")
 	case action.RequestFault:
 		// A trigger fires when the request arrives, long before the member responds.
 		if r.TracksRequests && a.Response && a.Fault == action.Drop && !r.isInTitle() {
@@ -162,7 +162,7 @@ func (r *Recorder) describeAction(e *trace.Event) {
 		name := DisplayName(a.Client)
 		hasLease := slices.Contains(slices.Collect(maps.Values(r.leases)), name)
 		if r.TracksStore && hasLease {
-			r.add("%s sends nothing now, and so renews no lease.", name)
+			r.add("%s can’t renew any leases while paused.", name)
 			r.outcome = name + " is paused."
 		}
 	}
@@ -179,10 +179,10 @@ func (r *Recorder) describeMembers(after *raft.Configuration) {
 	for _, id := range r.world.MemberIDs() {
 		switch {
 		case after.IsVoter(id) && !before.IsVoter(id):
-			r.addAbout(id, "gets a vote", "get a vote")
+			r.addAbout(id, "becomes a voter", "become voters")
 		case after.IsMember(id) && !before.IsMember(id):
-			const rest = " the log, but no vote yet"
-			r.addAbout(id, "joins as a learner, which gets"+rest, "join as learners, which get"+rest)
+			const rest = " the log but can’t vote yet"
+			r.addAbout(id, "joins as a learner, which receives"+rest, "join as learners, which receive"+rest)
 		case before.IsMember(id) && !after.IsMember(id):
 			r.addAbout(id, "is removed", "are removed")
 		}
@@ -190,7 +190,7 @@ func (r *Recorder) describeMembers(after *raft.Configuration) {
 
 	voters := len(after.Voters)
 	if after.Joint() {
-		r.add("For now, a decision needs a majority of the old voters, and one of the new.")
+		r.add("For now, every decision needs a majority of both the old and the new voters.")
 	} else if voters != len(before.Voters) || before.Joint() {
 		r.outcome = fmt.Sprintf("A majority is now %d of %d.", voters/2+1, voters)
 		r.Say(r.outcome)
@@ -201,7 +201,7 @@ func (r *Recorder) describeMembers(after *raft.Configuration) {
 func (r *Recorder) describeViolation() {
 	if v := r.world.Violation(); r.ExplainsSafety && v != nil {
 		property := english.SplitName(v.Property)
-		r.add("At this moment, %s. That violates %s.", display.Clip(v.Detail), property).Tone = ToneNo
+		r.add("At this point, %s. That violates %s.", display.Clip(v.Detail), property).Tone = ToneNo
 		if v.Index == 1 && r.world.Config().Options.NoOp && r.world.Record().NumOps() == 0 {
 			r.add("No write is at stake yet, because #1 is only the leader’s empty entry.")
 		}
@@ -235,7 +235,7 @@ func Clause(whole action.Action) string {
 		return "make " + whom + " the leader"
 	case action.Partition:
 		if a.OneWay {
-			return fmt.Sprintf("cut the way from %s to %s", listMembers(a.A), listMembers(a.B))
+			return fmt.Sprintf("block messages from %s to %s", listMembers(a.A), listMembers(a.B))
 		}
 		title := "cut off " + listMembers(a.A)
 		if len(a.B) > 0 {
@@ -253,7 +253,7 @@ func Clause(whole action.Action) string {
 		if a.Factor == 1 {
 			return "restore the speed of " + disks
 		} else if !a.SnapshotsOnly {
-			return fmt.Sprintf("slow %s down %d times", disks, a.Factor)
+			return fmt.Sprintf("make %s %d times slower", disks, a.Factor)
 		}
 	case action.SaveSnapshot:
 		return "back up the store of " + whom

@@ -146,7 +146,7 @@ func (r *Recorder) describeFollowerLog(id raft.ID, m *raft.State, removed, added
 	isCatchingUp := len(added) > 0 && added[0].Index <= min(r.commitAtStart, m.Commit) && m.Leader != 0
 	switch {
 	case !isRunning && erased != "" && removed[0].Index > r.before[id].Durable:
-		r.add("%s had not saved %s yet.", raft.Name(id), erased)
+		r.add("%s hadn’t saved %s yet.", raft.Name(id), erased)
 	case !isRunning && erased != "":
 		r.add("%s has lost %s.", raft.Name(id), erased)
 	case !isRunning: // it has lost nothing that has a name
@@ -156,7 +156,7 @@ func (r *Recorder) describeFollowerLog(id raft.ID, m *raft.State, removed, added
 		}
 		verb, object := "erase", " "+erased+" from the log"
 		if stored != "" {
-			verb, object = "replace", " "+erased+" by "+stored
+			verb, object = "replace", " "+erased+" with "+stored
 		}
 		s := r.addAbout(id, verb+"s"+object, verb+object)
 		s.IsDecision = true
@@ -165,7 +165,7 @@ func (r *Recorder) describeFollowerLog(id raft.ID, m *raft.State, removed, added
 	case stored != "" && !r.SummarizesReplication:
 		r.addAbout(id, "stores "+stored, "store "+stored)
 	case r.SummarizesReplication && isCatchingUp:
-		from := " up from " + raft.Name(m.Leader)
+		from := " up with " + raft.Name(m.Leader)
 		r.addAbout(id, "catches"+from, "catch"+from).tag = tag{catchUp, int(id)}
 	}
 }
@@ -185,9 +185,10 @@ func (r *Recorder) describeErasure(removed []raft.Entry) {
 		}
 
 		if HasSucceeded(&op) {
-			r.add("But %s was told OK for %s.", DisplayName(op.Name), r.nameWrite(request)).Tone = ToneNo
+			r.add("But %s already got an OK for %s.", DisplayName(op.Name), r.nameWrite(request)).Tone = ToneNo
 		} else if !op.Effect.Applied && r.world.Violation() == nil {
-			r.add("That breaks no promise: %s was never told OK for %s.", DisplayName(op.Name), r.nameWrite(request))
+			r.add("Discarding %s is safe because %s never got an OK for it.",
+				r.nameWrite(request), DisplayName(op.Name))
 		}
 	}
 }
@@ -239,7 +240,7 @@ func (r *Recorder) describeLogCheck(follower, leader raft.ID, m *raft.AppendEntr
 
 	// The follower has accepted m. Only a wrong rule does so if the previous entries differ.
 	if prev.Term != m.Prev.Term && r.said.isNews("differs", follower, m.Prev) {
-		text := "%s does not notice that its #%d is not the leader’s."
+		text := "%s doesn’t notice that its #%d differs from the leader’s."
 		r.add(text, raft.Name(follower), m.Prev.Index).IsDecision = true
 	}
 
@@ -250,7 +251,7 @@ func (r *Recorder) describeLogCheck(follower, leader raft.ID, m *raft.AppendEntr
 		if !hasOtherEntry || !r.said.isNews("differs", follower, e.Position()) {
 			continue
 		}
-		both := fmt.Sprintf(" %s as #%d, instead of %s", FormatEntry(&kept), e.Index, FormatEntry(&e))
+		both := fmt.Sprintf(" %s as #%d instead of %s", FormatEntry(&kept), e.Index, FormatEntry(&e))
 		r.addAbout(follower, "keeps"+both, "keep"+both).IsDecision = true
 		return
 	}
@@ -271,7 +272,7 @@ func (r *Recorder) describeSurplus(follower, leader raft.ID) {
 	}
 
 	if names := r.listEntries(surplus); names != "" && r.said.isNews("surplus", follower, own.Last, own.Term) {
-		rest := " " + names + " for now: " + raft.Name(leader) + " has nothing to put in that place"
+		rest := " " + names + " for now because " + raft.Name(leader) + " has no entry to put there"
 		r.addAbout(follower, "keeps"+rest, "keep"+rest)
 	}
 }
@@ -297,13 +298,13 @@ func (r *Recorder) describeRejection(follower, leader raft.ID, m *raft.AppendEnt
 	missing := slices.Concat(r.entriesBetween(leader, r.before[follower].Last.Index, m.Prev.Index), m.Entries)
 	switch {
 	case r.Shows(PreviousEntry) && hasPrev:
-		reason := fmt.Sprintf(" #%d is from another term, so %s starts earlier", m.Prev.Index, name)
-		sayNo("says no: its"+reason, "say no: their"+reason)
+		reason := fmt.Sprintf(" #%d is from another term, so %s tries an earlier entry", m.Prev.Index, name)
+		sayNo("refuses because its"+reason, "refuse because their"+reason)
 	case r.Shows(PreviousEntry):
-		reason := fmt.Sprintf(" no #%d, so %s starts earlier", m.Prev.Index, name)
-		sayNo("says no: it has"+reason, "say no: they have"+reason)
+		reason := fmt.Sprintf(" no #%d, so %s tries an earlier entry", m.Prev.Index, name)
+		sayNo("refuses because it has"+reason, "refuse because they have"+reason)
 	case r.Shows(Commits) && r.listEntries(missing) != "" && r.said.isNews("differs from", follower, leader, m.Term):
-		rest := " not have the same log as " + name + ", which sends more of its own"
+		rest := " not have the same log as " + name + ", so " + name + " sends more entries"
 		s := r.addAbout(follower, "does"+rest, "do"+rest)
 		s.Beat++ // the figure shows the refusal in the next beat
 		s.tag = tag{mismatch, int(follower)}
@@ -327,7 +328,7 @@ func (r *Recorder) describeLoss(follower, leader raft.ID, m *raft.AppendEntries)
 		// A partition drops m in the very step in which the leader appends its entries. narrateStep describes the log
 		// last, but the sentence about the append has to come first.
 		r.describeLog(leader)
-		r.addAbout(follower, "does not get "+missed, "don’t get "+missed).tag.kind = routine
+		r.addAbout(follower, "doesn’t receive "+missed, "don’t receive "+missed).tag.kind = routine
 	}
 	if !r.SummarizesReplication && r.Shows(Commits) {
 		r.describeMissedCommit(follower, leader, m.Commit)
@@ -346,7 +347,7 @@ func (r *Recorder) describeMissedCommit(follower, leader raft.ID, commit raft.In
 
 	if missed := r.entriesBetween(leader, known, commit); r.listEntries(missed) != "" {
 		news := r.formatCommitted(missed)
-		r.addAbout(follower, "does not hear that "+news, "don’t hear that "+news)
+		r.addAbout(follower, "doesn’t hear that "+news, "don’t hear that "+news)
 	}
 }
 
@@ -375,7 +376,7 @@ func (r *Recorder) describeApplied(e *trace.Event) {
 	theirs, ok := r.entry(m.Leader, e.Index)
 	differsFromLeader := ok && theirs.Data != own.Data
 	if value := r.listEntries([]raft.Entry{own}); differsFromLeader && value != "" {
-		r.add("%s hears that #%d is committed, and takes that to mean %s.", raft.Name(e.Member), e.Index, value)
+		r.add("%s hears that #%d is committed and assumes it’s %s.", raft.Name(e.Member), e.Index, value)
 	}
 }
 
@@ -396,9 +397,9 @@ func (r *Recorder) describeCommittedEntries(m *raft.State) {
 	switch names := r.listEntries(entries); {
 	case names == "":
 	case m.Role == raft.Leader && isRetried:
-		r.add("That also commits the earlier %s.", names)
+		r.add("This also commits the earlier entry for %s.", names)
 	case m.Role == raft.Leader && !r.rules.MayCommit(entries[0].Term, m.Term):
-		r.add("%s commits an entry of its own term, and %s with it.", raft.Name(m.ID), names)
+		r.add("%s commits an entry from its own term, which also commits %s.", raft.Name(m.ID), names)
 	case m.Role == raft.Leader:
 		copies := r.countCopies(m, m.Commit)
 		voters := len(m.Members.Voters)
@@ -455,7 +456,7 @@ func (r *Recorder) describeTransfer(follower, leader raft.ID, m *raft.InstallSna
 	}
 
 	if needed := before.Last.Index + 1; needed < r.before[leader].First {
-		r.add("%s needs #%d, which %s no longer has. So %[3]s sends its snapshot.",
+		r.add("%s needs #%d, which %s no longer has, so %[3]s sends its snapshot.",
 			raft.Name(follower), needed, raft.Name(leader))
 	} else {
 		r.add("%s sends its snapshot to %s.", raft.Name(leader), raft.Name(follower))
@@ -468,7 +469,7 @@ func (r *Recorder) describeSnapshot(e *trace.Event) {
 	covered := fmt.Sprint(" snapshot of #1 to #", e.Index)
 	if e.Kind == trace.SnapshotInstalled {
 		r.addAbout(e.Member, "installs the"+covered, "install the"+covered).tag = tag{catchUp, int(e.Member)}
-		r.outcome = raft.Name(e.Member) + " has got a snapshot instead of the entries that it had missed."
+		r.outcome = raft.Name(e.Member) + " received a snapshot instead of the entries it missed."
 		return
 	}
 
@@ -477,7 +478,7 @@ func (r *Recorder) describeSnapshot(e *trace.Event) {
 	isFirst := r.said.isNews("snapshot")
 	if !r.IsBusy && (isFirst || slices.ContainsFunc(r.state(e.Member).Followers, lags)) {
 		r.withdraw(tag{kind: savedSnapshot})
-		s := r.add("%s saves a%s, so that it can discard the oldest entries.", raft.Name(e.Member), covered)
+		s := r.add("%s saves a%s so it can discard its oldest entries.", raft.Name(e.Member), covered)
 		s.tag.kind = savedSnapshot
 	}
 }

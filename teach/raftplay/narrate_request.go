@@ -34,8 +34,8 @@ type waitingRequest struct {
 	reason string
 }
 
-// tag returns the tag for a provisional sentence about the request, such as "Ann asks S1". Such a sentence is withdrawn
-// when the request is committed or ends, or when a sentence says why it waits.
+// tag returns the tag for a provisional sentence about the request, such as "Ann sends a read to S1". Such a sentence
+// is withdrawn when the request is committed or ends, or when a sentence says why it waits.
 func (x *waitingRequest) tag() tag { return tag{provisional, x.op} }
 
 // awaitsCommit reports whether a leader has appended the request, and its commit has not been reported.
@@ -118,7 +118,7 @@ func (r *Recorder) describeInvocation(index int, op *record.Op) {
 			s.tag = x.tag()
 		}
 	} else if r.TracksRequests {
-		r.add("%s asks %s.", client, member).tag = x.tag()
+		r.add("%s sends a read to %s.", client, member).tag = x.tag()
 	}
 }
 
@@ -152,13 +152,13 @@ func (r *Recorder) describeRead(x *waitingRequest, op *record.Op) {
 	case hasAppended && r.Shows(Reads):
 		text = "can’t tell whether its last entries are committed, so it first appends an empty one"
 	case hasAppended: // the reader knows the rule for commits, but not yet that for reads
-		text = "needs a newer entry before it answers, and appends an empty one"
+		text = "needs a newer entry before it can answer, so it appends an empty one"
 	case !r.Shows(Reads):
 		return
 	case kv.IsSerializable(op.Request) || !r.world.Config().Rules.Host.ConfirmsReads() || waitsForNothing:
-		text, plural = "looks at its own copy, and asks nobody", "look at their own copies, and ask nobody"
+		text, plural = "reads its own copy without asking anyone", "read their own copies without asking anyone"
 	case m.Role == raft.Leader && m.Reads > 0:
-		text = "asks the others whether it still leads"
+		text = "asks the others whether it’s still the leader"
 		if !r.DoubtsRules && !m.Members.Joint() {
 			voters := len(m.Members.Voters)
 			text += fmt.Sprintf(", which %d of %d must confirm", r.Quorum(voters), voters)
@@ -187,7 +187,7 @@ func (r *Recorder) describeEnd(e *trace.Event, x *waitingRequest, op *record.Op)
 	case e.Kind == trace.OpRefused:
 		r.add("%s", r.formatRefusal(op)).IsDecision = true
 		if x.isNew { // the failure of an older request is not the outcome of this turn
-			r.outcome = client + "’s request has failed."
+			r.outcome = client + "’s request failed."
 		}
 
 	// In the remaining cases, the client has got no response.
@@ -198,9 +198,9 @@ func (r *Recorder) describeEnd(e *trace.Event, x *waitingRequest, op *record.Op)
 	case isWrite || !isUp:
 		r.add("%s gets no response from %s.", client, member)
 	case r.state(op.Member).Role == raft.Leader:
-		r.add("%s hears from too few others, and does not answer %s.", member, client)
+		r.add("%s hears from too few members to answer %s.", member, client)
 	default:
-		r.add("%s gets no go-ahead from a leader, and does not answer %s.", member, client)
+		r.add("%s can’t answer %s without confirmation from a leader.", member, client)
 	}
 }
 
@@ -220,10 +220,10 @@ func (r *Recorder) describeUnknown(x *waitingRequest, op *record.Op) {
 	} else if r.isDisconnecting() {
 		text = client + " stops waiting for " + raft.Name(op.Member)
 	}
-	r.outcome = client + " has got no response."
+	r.outcome = client + " got no response."
 	if !replica.IsRead(op.Request) {
-		text += ", and can’t know whether " + r.nameWrite(op.Request) + " takes effect"
-		r.outcome = client + " can’t know whether the write takes effect."
+		text += " and can’t tell whether " + r.nameWrite(op.Request) + " will take effect"
+		r.outcome = client + " can’t tell whether the write will take effect."
 	}
 	r.Say(text + ".")
 }
@@ -245,29 +245,29 @@ func (r *Recorder) formatRefusal(op *record.Op) string {
 	case errors.Is(op.Err, raftsim.ErrConnectionRefused):
 		return fmt.Sprintf("%s was down, so %s couldn’t connect.", member, client) // it may have restarted since
 	case isNotLeader && redirect.Leader != 0 && r.world.Replica(redirect.Leader) == nil:
-		return fmt.Sprintf("%s does not lead, and points %s to %s, which is down.",
+		return fmt.Sprintf("%s isn’t the leader, so it sends %s to %s, which is down.",
 			member, client, raft.Name(redirect.Leader))
 	case lacksLeader && !isNotLeader && r.TracksRequests:
-		return fmt.Sprintf("%s knows of no leader, so it turns %s away.", member, client)
+		return fmt.Sprintf("%s doesn’t know of a leader, so it turns %s away.", member, client)
 	case lacksLeader && r.world.Leader() == 0:
-		return fmt.Sprintf("Nobody leads, so %s turns %s away.", member, client)
+		return fmt.Sprintf("There’s no leader, so %s turns %s away.", member, client)
 	case lacksLeader:
-		return fmt.Sprintf("%s does not lead, and turns %s away.", member, client)
+		return fmt.Sprintf("%s isn’t the leader, so it turns %s away.", member, client)
 	case errors.Is(op.Err, kv.ErrLeaderChanged) && !replica.IsRead(op.Request):
 		text := fmt.Sprintf(
-			"A later leader has committed its log without %s, so %s tells %s that the write has failed.",
+			"A later leader has committed its log without %s, so %s tells %s that the write failed.",
 			r.nameWrite(op.Request), member, client)
 		if r.ExplainsSettings {
 			text += " etcd would let it time out instead."
 		}
 		return text
 	case errors.Is(op.Err, kv.ErrLeaderChanged):
-		return fmt.Sprintf("%s’s view of who leads has changed, so it fails %s’s request.", member, client)
+		return fmt.Sprintf("%s sees a change in leadership, so it fails %s’s request.", member, client)
 	}
 	reason := strings.TrimPrefix(strings.TrimPrefix(op.Err.Error(), "etcdserver: "), "mvcc: ")
 	store := r.world.Store(op.Member)
 	if store != nil && (errors.Is(op.Err, kv.ErrCompacted) || errors.Is(op.Err, kv.ErrFutureRevision)) {
-		reason += fmt.Sprintf(" (the oldest is %d, and the newest %d)", max(1, store.Compacted()), store.Revision())
+		reason += fmt.Sprintf(" (the oldest is %d and the newest is %d)", max(1, store.Compacted()), store.Revision())
 	}
 	return fmt.Sprintf("%s refuses %s’s request: %s.", member, client, display.Clip(reason))
 }
@@ -318,7 +318,7 @@ func (r *Recorder) describeCommit(leader *raft.State, e *trace.Event) {
 	isStillSaving := leader.Durable < e.Index && !slices.Contains(voters, leader.ID)
 	worksWhileSaving := !r.world.Config().Options.BlockingSync
 	if r.TracksRequests && isStillSaving && worksWhileSaving && len(voters) > 1 {
-		text := "The copies on %s decide: %s is still saving its own."
+		text := "The copies on %s are enough, even though %s is still saving its own."
 		r.add(text, listMembers(voters), raft.Name(leader.ID)).tag = x.progressTag(op.Request)
 	}
 }
@@ -339,33 +339,33 @@ func (r *Recorder) formatCommit(leader *raft.State, e *trace.Event, op *record.O
 	case e.Err != nil && r.TracksRequests:
 		return name + " commits the request, which fails when it is applied."
 	case isAlone && r.DoubtsRules && r.world.Now()-op.Called > 2*LevelLatency:
-		return name + " waits a moment, and says OK, although nobody has replied."
+		return name + " waits a moment and replies OK without hearing from anyone."
 	case isAlone && r.DoubtsRules:
-		return name + " says OK at once."
+		return name + " replies OK right away."
 	case isAlone:
-		return fmt.Sprintf("%s commits %s without waiting for anybody.", name, value)
+		return fmt.Sprintf("%s commits %s without waiting for anyone.", name, value)
 	case !r.Shows(Commits):
-		return fmt.Sprintf("%s has given %s the number %d, and says OK.", name, value, e.Index)
+		return fmt.Sprintf("%s records %s as write #%d and replies OK.", name, value, e.Index)
 	case e.Term < leader.Term && last.Term == leader.Term && r.Shows(Terms):
-		text := fmt.Sprintf("%s commits an entry of its own term, and %s with it.", name, value)
+		text := fmt.Sprintf("%s commits an entry from its own term, which also commits %s.", name, value)
 		if saysOK {
-			text += " " + DisplayName(op.Name) + " gets OK."
+			text += " " + DisplayName(op.Name) + " gets an OK."
 		}
 		return text
 	case e.Term < leader.Term && r.Shows(Terms):
 		result := "commits it"
 		if saysOK {
-			result = "says OK"
+			result = "acknowledges it"
 		}
-		return fmt.Sprintf("%s counts %d copies of %s from term %d, and %s.", name, copies, value, e.Term, result)
+		return fmt.Sprintf("%s counts %d copies of %s from term %d and %s.", name, copies, value, e.Term, result)
 	case leader.Members.Joint() || leader.MembersAt > e.Index: // other voters may have decided
 		return fmt.Sprintf("%s commits %s.", name, value)
 	case r.DoubtsRules && saysOK: // under a wrong rule, a follower can confirm what it lacks
-		return fmt.Sprintf("%s says OK as soon as %d of %d have confirmed %s.", name, copies, voters, value)
+		return fmt.Sprintf("%s replies OK as soon as %d of %d have confirmed %s.", name, copies, voters, value)
 	case !saysOK:
 		return fmt.Sprintf("%s commits %s as soon as %d of %d have it.", name, value, copies, voters)
 	}
-	return fmt.Sprintf("%s says OK as soon as %d of %d have %s.", name, copies, voters, value)
+	return fmt.Sprintf("%s acknowledges %s as soon as %d of %d have it.", name, value, copies, voters)
 }
 
 // describeWaitingRequests says at the end of a turn why each waiting request has no response, if that is known. It
@@ -390,7 +390,7 @@ func (r *Recorder) describeWaitingRequests(isAtRest bool) {
 		client := DisplayName(op.Name)
 		r.add("%s, so %s has to wait.", reason, client).IsDecision = true
 		r.describeLearnersCopies(x)
-		r.outcome = fmt.Sprintf("%s waits for %s.", client, raft.Name(op.Member))
+		r.outcome = fmt.Sprintf("%s is waiting for %s.", client, raft.Name(op.Member))
 	}
 }
 
@@ -410,7 +410,7 @@ func (r *Recorder) describeLearnersCopies(x *waitingRequest) {
 	}
 	if len(learners) > 0 {
 		verb := english.Plural(len(learners), "has", "have")
-		r.add("%s %s it too, but the copy of a learner does not count.", listMembers(learners), verb)
+		r.add("%s %s it too, but a learner’s copy doesn’t count.", listMembers(learners), verb)
 	}
 }
 
@@ -433,7 +433,7 @@ func (r *Recorder) whyWaiting(x *waitingRequest, op *record.Op) string {
 	case x.awaitsCommit() && (!r.hasEntry(x) || r.state(x.leader).Role == raft.Leader):
 		return r.whyUncommitted(x, r.nameWrite(op.Request))
 	case m.Leader == 0:
-		return name + " knows of no leader"
+		return name + " doesn’t know of a leader"
 	case !r.reaches(m.ID, m.Leader):
 		return fmt.Sprintf("%s can’t reach its leader, %s", name, raft.Name(m.Leader))
 	}
@@ -442,7 +442,7 @@ func (r *Recorder) whyWaiting(x *waitingRequest, op *record.Op) string {
 	voters := len(m.Members.Voters)
 	awaitsConfirmation := replica.IsRead(op.Request) && r.state(m.Leader).Reads > 0
 	if awaitsConfirmation && !r.rules.IsQuorum(reached, voters) {
-		return fmt.Sprintf("Only %d of %d can confirm that %s leads", reached, voters, raft.Name(m.Leader))
+		return fmt.Sprintf("Only %d of %d can confirm %s’s leadership", reached, voters, raft.Name(m.Leader))
 	}
 	return ""
 }
@@ -465,7 +465,7 @@ func (r *Recorder) whyUncommitted(x *waitingRequest, value string) string {
 		return fmt.Sprintf("Only %d of %d %s confirmed %s to %s", copies, voters,
 			english.Plural(copies, "has", "have"), value, name)
 	case x.entry.Term < leader.Term:
-		return fmt.Sprintf("%d of %d have %s, but it is from term %d. %s does not count them",
+		return fmt.Sprintf("%d of %d have %s, but it’s from term %d. %s doesn’t count those copies",
 			copies, voters, value, x.entry.Term, name)
 	}
 	return ""

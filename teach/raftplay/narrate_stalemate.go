@@ -51,17 +51,17 @@ func (r *Recorder) describeLostElections() {
 			stuck = append(stuck, id)
 			stuckTerm = max(stuckTerm, m.Term)
 		case !slices.Contains(r.heard, id) && !r.awaitsReplies(&m.State):
-			r.addAbout(id, "is not heard by anybody", "are not heard by anybody")
+			r.addAbout(id, "can’t get through to anyone", "can’t get through to anyone")
 		case isHopeless:
-			count := fmt.Sprintf("can reach only %d of %d voters, which is too few", reached, voters)
+			count := fmt.Sprintf("can reach only %d of %d voters, not enough to win", reached, voters)
 			r.addAbout(id, count, count).IsDecision = true
 		case m.Role == raft.Candidate && !r.awaitsReplies(&m.State):
-			count := fmt.Sprintf(" %d of %d votes, which is too few", len(m.Granted), voters)
+			count := fmt.Sprintf(" only %d of %d votes, not enough to win", len(m.Granted), voters)
 			r.addAbout(id, "has"+count, "each have"+count).IsDecision = true
 		}
 	}
 
-	rest := " not won yet, despite trying again"
+	rest := " tried again without winning"
 	if r.Shows(Terms) {
 		rest = fmt.Sprintf(" not won yet, and the term has reached %d", stuckTerm)
 	}
@@ -99,11 +99,11 @@ func (r *Recorder) whyNobodyWins(candidates []raft.ID) string {
 		return fmt.Sprintf("Because %s, winning takes about %v, but the election timeout is %s.",
 			cause, best.total, formatRange(timeout))
 	case isInStep && timeout.Min == timeout.Max:
-		return "Without random timers, they time out together in each term, and split the votes again."
+		return "Without random timers, the candidates keep timing out together and splitting the vote."
 	case r.hasLostBallots:
-		return "The network loses their requests or the votes."
+		return "The network is dropping vote requests or their replies."
 	case isSplit:
-		return "Several candidates have asked at about the same time, which splits the votes."
+		return "Several candidates ran at about the same time and split the vote."
 	}
 	return ""
 }

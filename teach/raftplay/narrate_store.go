@@ -74,7 +74,7 @@ func NameSpan(s kv.Span) string {
 	case s == kv.Prefix(s.Key):
 		return "the keys under " + Quote(s.Key)
 	case s.End == "\x00": // etcd's notation for a range without an end
-		return "the keys from " + Quote(s.Key) + " on"
+		return "the keys from " + Quote(s.Key) + " onward"
 	}
 	return "the keys from " + Quote(s.Key) + " up to " + Quote(s.End)
 }
@@ -108,7 +108,7 @@ func (r *Recorder) nameWrite(request kv.Request) string {
 	case kv.LeaseGrantRequest:
 		return "the new lease"
 	case kv.LeaseRevokeRequest:
-		return "the end of the lease"
+		return "the lease revocation"
 	case kv.CompactRequest:
 		return "the compaction"
 	}
@@ -139,7 +139,7 @@ func (r *Recorder) describeResponse(e *trace.Event, x *waitingRequest, op *recor
 	member := raft.Name(op.Member)
 	r.lastSentence = e.Time
 	if r.TracksRequests && r.world.Replica(op.Member) == nil {
-		r.add("The response of %s was already on its way.", member)
+		r.add("%s’s response was already on its way.", member)
 	}
 
 	switch response := op.Response.(type) {
@@ -150,16 +150,16 @@ func (r *Recorder) describeResponse(e *trace.Event, x *waitingRequest, op *recor
 	case kv.DeleteRangeResponse:
 		r.add("%s has deleted %s.", client, english.Count(int(response.Deleted), "key")).tag.kind = routine
 	case kv.LeaseGrantResponse:
-		r.add("%s gets a lease of %d s.", client, response.TTL).tag.kind = routine
+		r.add("%s gets a lease with a TTL of %d s.", client, response.TTL).tag.kind = routine
 		r.outcome = client + "’s lease will expire unless it is renewed."
 	case kv.LeaseTimeToLiveResponse:
 		status := fmt.Sprintf("has %d s left", max(0, response.TTL))
 		if response.Granted == 0 {
-			status = "does not exist"
+			status = "doesn’t exist"
 		}
 		r.add("%s tells %s that the lease %s.", member, client, status).tag.kind = routine
 	case kv.CompactResponse:
-		r.add("The revisions before %d can no longer be read.", op.Request.(kv.CompactRequest).Revision)
+		r.add("Revisions before %d can no longer be read.", op.Request.(kv.CompactRequest).Revision)
 	default:
 		if !x.isCommitted && !r.OmitsFallbacks { // otherwise, the sentence about the commit is enough
 			r.add("%s acknowledges %s to %s.", member, r.nameWrite(op.Request), client).tag.kind = routine
@@ -172,7 +172,7 @@ func (r *Recorder) describeResponse(e *trace.Event, x *waitingRequest, op *recor
 	r.successes++
 	if r.successes > maxSuccesses {
 		r.sentences = slices.DeleteFunc(r.sentences, func(s sentence) bool { return s.tag.kind == routine })
-		r.add("%d requests are answered.", r.successes).tag.kind = routine
+		r.add("%d requests have been answered.", r.successes).tag.kind = routine
 		r.outcome = ""
 	}
 }
@@ -193,19 +193,19 @@ func (r *Recorder) describeValues(op *record.Op, response kv.RangeResponse) {
 	isSingleValue := read.End == "" && !read.KeysOnly && int(response.Count) == len(response.KVs)
 	switch {
 	case response.More && len(response.KVs) > 0:
-		text := "%s finds %d keys%s, and sends %s only %d because of the limit."
+		text := "%s finds %d keys%s but sends %s only %d because of the limit."
 		r.add(text, member, response.Count, when, client, len(response.KVs)).tag.kind = routine
 	case !isSingleValue:
 		keys := english.Count(int(response.Count), "key")
 		r.add("%s finds %s for %s%s.", member, keys, client, when).tag.kind = routine
 	case read == healthCheck && len(response.KVs) == 0:
-		r.addAbout(op.Member, "serves a read, and so counts as healthy", "serve a read, and so count as healthy")
+		r.addAbout(op.Member, "serves a read, so it counts as healthy", "serve a read, so they count as healthy")
 	case len(response.KVs) == 0:
 		r.add("%s tells %s that there is no %s%s.", member, client, Quote(read.Key), when).tag.kind = routine
 	default:
 		value := r.nameWrite(kv.PutRequest{Key: read.Key, Value: response.KVs[0].Value})
-		r.add("%s tells %s %s%s.", member, client, value, when).tag.kind = routine
-		r.outcome = fmt.Sprintf("%s has read %s.", client, value)
+		r.add("%s returns %s to %s%s.", member, value, client, when).tag.kind = routine
+		r.outcome = fmt.Sprintf("%s read %s.", client, value)
 	}
 
 	if r.ExplainsSafety && op.Stale {
@@ -213,9 +213,9 @@ func (r *Recorder) describeValues(op *record.Op, response kv.RangeResponse) {
 		if read.Serializable {
 			allowed = ", which --consistency=s allows"
 		}
-		text := "That is a stale read%s: it shows revision %d, although a newer write was committed before."
+		text := "This is a stale read%s: it shows revision %d, but a newer write was already committed."
 		r.add(text, allowed, cmp.Or(read.Revision, response.Revision)).Tone = ToneNo
-		r.outcome = client + " has read an old value."
+		r.outcome = client + " read a stale value."
 	}
 }
 
@@ -229,7 +229,7 @@ func (r *Recorder) describeTxn(op *record.Op, response kv.TxnResponse) {
 		r.describeCompare(op.Member, op.Request.(kv.TxnRequest), response)
 	}
 	if !joins && !response.Succeeded {
-		r.outcome = DisplayName(op.Name) + "’s compare has failed."
+		r.outcome = DisplayName(op.Name) + "’s compare failed."
 	}
 }
 
@@ -246,7 +246,7 @@ func (r *Recorder) describeCompare(member raft.ID, txn kv.TxnRequest, response k
 	switch {
 	case len(txn.Compare) == 0: // it always succeeds
 	case response.Succeeded:
-		r.add("%s.", withReason("The compare holds", reason)).tag.kind = routine
+		r.add("%s.", withReason("The compare succeeds", reason)).tag.kind = routine
 	case kv.Wrote(response):
 		r.add("%s.", withReason("The compare fails, so the other branch runs", reason)).Tone = ToneVote
 	default:
@@ -261,9 +261,9 @@ func formatFinding(f *kv.Finding) string {
 	actual, operand := fmt.Sprint(f.Target.Number(f.Pair)), fmt.Sprint(f.Number)
 	switch isMissing := f.Pair.Version == 0; {
 	case isMissing && f.Target == kv.TargetValue:
-		return key + " does not exist, so it has no value to compare"
+		return key + " doesn’t exist, so it has no value to compare"
 	case isMissing:
-		field = key + " does not exist, so its " + f.Target.FieldName()
+		field = key + " doesn’t exist, so its " + f.Target.FieldName()
 	case f.Target == kv.TargetValue:
 		actual, operand = display.Contrast(f.Pair.Value, f.Value, Quote)
 	case f.Target == kv.TargetLease:
@@ -295,11 +295,11 @@ func (r *Recorder) describeRenewal(e *trace.Event) {
 	client := DisplayName(e.Client)
 	switch {
 	case isGone:
-		r.add("%s tries to renew the lease, and learns that it is gone.", client)
-		r.outcome = client + " has learned that the lease is gone."
+		r.add("%s tries to renew the lease but learns that it’s gone.", client)
+		r.outcome = client + " now knows that the lease is gone."
 		r.waiters = slices.DeleteFunc(r.waiters, func(x waiter) bool { return x.Lease == id })
 	case e.Kind == trace.OpCompleted && !isForLock && r.said.isNews("renewed", id, r.turnStart):
-		r.add("%s renews the lease, which has %d s again.", client, response.TTL)
+		r.add("%s renews the lease, resetting its TTL to %d s.", client, response.TTL)
 	case r.isDisconnecting(): // the client has abandoned the renewal
 	case (e.Kind == trace.OpRefused || e.Kind == trace.OpUnknown) && r.said.isNews("not renewed", id):
 		r.add("%s fails to renew the lease at %s.", client, raft.Name(e.Member))
@@ -379,12 +379,12 @@ func (r *Recorder) describeRevision(e *trace.Event) {
 	case put.Key == LunchKey || len(r.waiters) > 0: // the sentences about a lock are long enough
 	case !hasChangedKey && !isDeletion && !isRevocation && !txn.Succeeded:
 	case !hasChangedKey:
-		r.add("That changes no key, so the revision stays %d.", revision)
+		r.add("No key changes, so the store stays at revision %d.", revision)
 	case r.successes > 0: // the first request of this turn has shown how a commit works
 		r.withdraw(tag{routine, raftsim.OpOfTicket(e.N)})
-		r.add("Committing %s makes revision %d.", r.nameWrite(e.Request), revision).tag.kind = routine
+		r.add("Committing %s creates revision %d.", r.nameWrite(e.Request), revision).tag.kind = routine
 	default:
-		r.add("That makes revision %d.", revision).tag.kind = routine
+		r.add("The store is now at revision %d.", revision).tag.kind = routine
 	}
 }
 
@@ -395,9 +395,10 @@ func (r *Recorder) describeAttachments(e *trace.Event) {
 		switch before := cmp.Or(change.Prev, &kv.KeyValue{}).Lease; {
 		case change.Kind == kv.EventDelete || change.KV.Lease == before:
 		case change.KV.Lease != 0:
-			r.add("The key %s now belongs to lease %v, and will end with it.", key, change.KV.Lease).tag.kind = routine
+			text := "The key %s is now attached to lease %v and will expire with it."
+			r.add(text, key, change.KV.Lease).tag.kind = routine
 		default:
-			r.add("Since the put names no lease, the key %s leaves lease %v, and will outlive it.", key, before)
+			r.add("The put has no lease, so the key %s is detached from lease %v and will outlive it.", key, before)
 		}
 	}
 }
@@ -436,12 +437,12 @@ func (r *Recorder) describeExpiry(leader raft.ID, id kv.LeaseID) {
 		return
 	}
 	ttl := maps.Collect(r.world.Inspector().Leases(leader).All())[id]
-	r.add("%s has seen no renewal of %s’s lease for %d s, so it proposes to end it.", raft.Name(leader), owner, ttl)
+	r.add("%s sees no renewal of %s’s lease for %d s, so it proposes revoking it.", raft.Name(leader), owner, ttl)
 
 	for i := range r.world.Config().Clients {
 		op, _ := r.world.Inspector().LastOp(i)
 		if !op.Ended && op.Member != 0 && op.Request == kv.Request(kv.LeaseKeepAliveRequest{ID: id}) {
-			r.add("%s still waits for %s to answer a renewal.", DisplayName(op.Name), raft.Name(op.Member))
+			r.add("%s is still waiting for %s to answer a renewal.", DisplayName(op.Name), raft.Name(op.Member))
 		}
 	}
 }
@@ -462,8 +463,8 @@ func (r *Recorder) describeLeaseEnd(e *trace.Event) {
 	}
 	r.outcome = owner + "’s lease has ended."
 	if keys := r.changesOf(e); len(keys) > 0 {
-		loss := english.Plural(len(keys), "the key "+Quote(keys[0].KV.Key)+" goes", fmt.Sprint(len(keys), " keys go"))
-		text += ", and " + loss + " with it"
+		loss := english.Plural(len(keys), "the key "+Quote(keys[0].KV.Key), fmt.Sprint(len(keys), " keys"))
+		text += ", which deletes " + loss
 		r.outcome = owner + "’s lease has ended, and its " + english.Plural(len(keys), "key is", "keys are") + " gone."
 	}
 	r.add("%s.", text).Tone = ToneNo
@@ -523,7 +524,7 @@ func (r *Recorder) describePlace(x *waiter, now string) {
 		r.add("%s already has a key from revision %d, so the new one waits behind it.", x.client, first.Created)
 		r.outcome = x.client + "’s new key waits behind an older one."
 	case first != nil:
-		text := "%s’s key is older, from revision %d rather than %d, so %s waits until it is gone."
+		text := "%s’s key is older (revision %d rather than %d), so %s waits until it’s gone."
 		r.add(text, first.client, first.Created, x.Created, x.client)
 		r.outcome = fmt.Sprintf("%s %s, and %s waits.", first.client, first.prize, x.client)
 	default:
@@ -554,21 +555,21 @@ func (r *Recorder) describeWatch(e *trace.Event) {
 	case r.IsLockWatch(e.Client, stream.Create.Span):
 	case e.Kind == trace.WatchOpened: // the sentence comes with the member's confirmation, response.Created
 	case e.Kind == trace.WatchClosed && e.Cause == trace.CauseConnection:
-		r.add("%s’s watch at %s breaks.", client, member)
+		r.add("%s’s watch loses its connection to %s.", client, member)
 	case e.Kind == trace.WatchClosed:
 	case response.CompactRevision != 0:
-		r.add("%s ends %s’s watch: the revisions before %d are compacted.", member, client, response.CompactRevision)
+		r.add("%s cancels %s’s watch: revisions before %d were compacted.", member, client, response.CompactRevision)
 		r.outcome = ""
 	case response.Canceled && response.Reason == kv.ErrNoLeader.Error(): // etcd's protocol has only the text
-		r.add("%s ends %s’s watch: without a leader, it may miss changes.", member, client)
+		r.add("%s cancels %s’s watch, which could miss changes without a leader.", member, client)
 		r.outcome = ""
 	case response.Canceled:
 		r.quoteTrace(e)
 		r.outcome = ""
 	case response.Created:
-		r.add("%s will send %s each change of %s from revision %d on.",
+		r.add("%s will send %s every change to %s, starting at revision %d.",
 			member, client, NameSpan(stream.Create.Span), cmp.Or(stream.Create.Start, response.Revision+1))
-		r.outcome = fmt.Sprintf("%s watches %s.", client, NameSpan(stream.Create.Span))
+		r.outcome = fmt.Sprintf("%s is watching %s.", client, NameSpan(stream.Create.Span))
 	case len(response.Events) > 0:
 		last := response.Events[len(response.Events)-1]
 		change := namePair(last.KV.Key, last.KV.Value)
@@ -578,6 +579,6 @@ func (r *Recorder) describeWatch(e *trace.Event) {
 		if len(response.Events) > 1 {
 			change = fmt.Sprint(len(response.Events), " changes up to ", change)
 		}
-		r.add("%s’s watch gets %s, at revision %d.", client, change, last.KV.ModRevision).tag.kind = routine
+		r.add("%s’s watch receives %s at revision %d.", client, change, last.KV.ModRevision).tag.kind = routine
 	}
 }

@@ -38,22 +38,24 @@ func (b ballot) refuse(g ground, singular, plural string) {
 	b.refusals[[2]raft.ID{b.voter, b.candidate}] = singular
 	b.hasSplitVotes = b.hasSplitVotes || g == ownVote || g == otherVote
 
-	to := " to " + raft.Name(b.candidate)
+	whom := raft.Name(b.candidate)
 	if g == ownVote {
-		to = "" // members that have voted for themselves refuse every candidate, which one sentence can say
+		// Members that have voted for themselves refuse every candidate, which one sentence can say.
+		whom = "anyone else"
 	}
 	k := refusal
 	if g == betterLog {
 		k = logRefusal
 	}
-	b.reply(k, g, withReason("says no"+to, singular)+b.values, withReason("say no"+to, plural)+b.values)
+	text := "won’t vote for " + whom
+	b.reply(k, g, withReason(text, singular)+b.values, withReason(text, plural)+b.values)
 }
 
 // grant reports a vote. The arguments are a remark that continues the sentence, such as ", although its own log is
 // newer", or "".
 func (b ballot) grant(g ground, singular, plural string) {
-	to := " to " + raft.Name(b.candidate)
-	b.reply(vote, g, "says yes"+to+singular, "say yes"+to+plural)
+	whom := raft.Name(b.candidate)
+	b.reply(vote, g, "votes for "+whom+singular, "vote for "+whom+plural)
 }
 
 // reply reports the voter's reply once that is sent.
@@ -103,10 +105,10 @@ func (r *Recorder) describeVote(voter, candidate raft.ID, m *raft.RequestVote) {
 	case after.Term > m.Term:
 		b.refuseTerm(after.Term)
 	case after.Term < m.Term && isSticky:
-		const object = " a request for votes: a leader may still be alive"
+		const object = " a vote request because a leader may still be alive"
 		b.ignore("ignores"+object, "ignore"+object)
 	case after.Term < m.Term: // it has not even adopted the candidate's term
-		b.ignore("ignores that: it has no vote left", "ignore that: they have no vote left")
+		b.ignore("ignores the request: it has no vote left", "ignore the request: they have no vote left")
 	case hasUsedUpVote && before.Vote == voter:
 		b.refuse(ownVote, "it has voted for itself"+term, "each has voted for itself"+term)
 	case hasUsedUpVote:
@@ -117,18 +119,18 @@ func (r *Recorder) describeVote(voter, candidate raft.ID, m *raft.RequestVote) {
 	case after.Vote != candidate: // it has refused, for a reason that is not known
 		b.refuse(noGround, "", "")
 	case hadVoted && before.Vote != candidate: // only a wrong rule allows a second vote in a term
-		earlier := ", after a yes to " + raft.Name(before.Vote)
+		earlier := " after already voting for " + raft.Name(before.Vote)
 		b.grant(otherVote, earlier, earlier)
 	case r.Shows(Disks) && sendsBeforeSync:
-		b.grant(noGround, ", and only then saves its vote", ", and only then save their votes")
+		b.grant(noGround, " but replies before saving its vote", " but reply before saving their votes")
 	case r.Shows(Disks):
-		to := " to " + raft.Name(candidate)
-		b.reply(vote, noGround, "saves its vote, and then says yes"+to, "save their votes, and then say yes"+to)
+		rest := " for " + raft.Name(candidate) + " before replying"
+		b.reply(vote, noGround, "saves its vote"+rest, "save their votes"+rest)
 	case r.Shows(LastEntry) && !raft.UpToDate(m.Last, after.Last):
 		ends := compareEnds(after.Last, m.Last)
 		b.grant(betterLog, ", although its own log is newer"+ends, ", although their own logs are newer"+ends)
 	case r.ExplainsSettings && !isSticky && !m.Transfer && r.hasLiveLeader(voter):
-		remark := ", although " + raft.Name(before.Leader) + " is still in reach: etcd’s settings would prevent that"
+		remark := ", although " + raft.Name(before.Leader) + " is still reachable. etcd’s settings would prevent this"
 		b.grant(liveLeader, remark, remark)
 	case !r.SummarizesElections || !raft.UpToDate(m.Last, after.Last): // a vote for an older log is never ordinary
 		b.grant(noGround, "", "")
@@ -145,7 +147,7 @@ func (r *Recorder) hasLiveLeader(id raft.ID) bool {
 
 // refuseTerm reports a refusal by a voter that has reached the candidate's term or a later one.
 func (b ballot) refuseTerm(own raft.Term) {
-	where := cmp.Or(b.inTerm(own), " in a later election") + " already"
+	where := " already" + cmp.Or(b.inTerm(own), " in a later election")
 	b.refuse(oldTerm, "it is"+where, "they are"+where)
 }
 
@@ -159,14 +161,14 @@ func (b ballot) refuseLog(candidate, own raft.Position) {
 	switch {
 	case isTooShort && b.Shows(Logs):
 		b.values = compareEnds(own, raft.Position{Term: own.Term, Index: candidate.Index})
-		b.refuse(betterLog, "its log is longer", "their logs are longer")
+		b.refuse(betterLog, "its own log is longer", "their own logs are longer")
 	case raft.UpToDate(candidate, own): // only a wrong rule refuses that
-		b.refuse(betterLog, "its rule rejects that log", "their rule rejects that log")
+		b.refuse(betterLog, "its rule rejects the candidate’s log", "their rule rejects the candidate’s log")
 	case !b.Shows(Logs):
 		b.refuse(betterLog, "the candidate has missed a write", "the candidate has missed a write")
 	default:
 		b.values = compareEnds(own, candidate)
-		b.refuse(betterLog, "its log is newer", "their logs are newer")
+		b.refuse(betterLog, "its own log is newer", "their own logs are newer")
 	}
 }
 
@@ -195,13 +197,14 @@ func (r *Recorder) describePreVote(voter, candidate raft.ID, m *raft.RequestPreV
 		delete(r.refusals, [2]raft.ID{voter, candidate})
 	case reply.Granted && r.SummarizesElections: // a summary omits ordinary votes
 	case reply.Granted:
-		b.reply(vote, noGround, "says that it could", "say that it could")
+		rest := " " + raft.Name(candidate) + " that it could win"
+		b.reply(vote, noGround, "tells"+rest, "tell"+rest)
 	case m.Term <= before.Term:
 		b.refuseTerm(before.Term)
 	case !r.rules.UpToDate(m.Last, before.Last):
 		b.refuseLog(m.Last, before.Last)
 	case before.Role == raft.Leader:
-		b.refuse(liveLeader, "it leads", "they lead")
+		b.refuse(liveLeader, "it is the leader", "they are leaders")
 	case before.Leader != 0 && before.Lost == raft.Position{}: // a voter that has lost entries may have another reason
 		heard := " heard from " + raft.Name(before.Leader) + " within the election timeout"
 		b.refuse(liveLeader, "it has"+heard, "they have"+heard)

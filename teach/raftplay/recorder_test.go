@@ -63,9 +63,9 @@ func TestHarm(t *testing.T) {
 	const split = "partition S1 | S2 | S3; timeout S2; wait 1s; "
 	expand := strings.NewReplacer(", ", "; wait 1s; ", " and ", "; ", "A@", "client Ann@", "B@", "client Bob@")
 	for requests, want := range map[string]string{
-		"A@S1 put lunch pizza, B@S2 get lunch":                      "Ann was told OK for “pizza”, but then Bob read “no lunch”.",
-		"A@S1 put x 1, B@S2 put x 2, A@S1 get x":                    "Bob was told OK for “x = 2”, but then Ann read “x = 1”.",
-		"A@S1 put x 1 and B@S2 put x 2, A@S1 get x, B@S2 get x":     "Ann was told “x = 1”, but then Bob read “x = 2”.",
+		"A@S1 put lunch pizza, B@S2 get lunch":                      "Ann got an OK for “pizza”, but then Bob read “no lunch”.",
+		"A@S1 put x 1, B@S2 put x 2, A@S1 get x":                    "Bob got an OK for “x = 2”, but then Ann read “x = 1”.",
+		"A@S1 put x 1 and B@S2 put x 2, A@S1 get x, B@S2 get x":     "Ann read “x = 1”, but then Bob read “x = 2”.",
 		"A@S1 put x 1 and B@S2 put x 2, A@S1 get x":                 "",
 		"A@S1 put x 1 and B@S2 get x":                               "",
 		"A@S1 put x 1, B@S2 get y":                                  "",

@@ -90,7 +90,7 @@ func TestSafeAnswersAreNotRefuted(t *testing.T) {
 
 func TestExplanations(t *testing.T) {
 	for statement, want := range map[string]string{
-		"rule up-to-date candidate.lastIndex >= my.lastIndex": "LeaderCompleteness: .* was told OK for ",
+		"rule up-to-date candidate.lastIndex >= my.lastIndex": "LeaderCompleteness: .* got an OK for ",
 		"rule acknowledge lastNewIndex + 1":                   "StateIsPossible: .*: it acknowledges index 2, but its log ends at 1",
 		"rule quorum votes == members":                        "Liveness: S1 S2 are a connected majority, but .*",
 	} {

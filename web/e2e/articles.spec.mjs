@@ -20,7 +20,7 @@ test.describe("without JavaScript", () => {
 
   test("a question's page has its answer and the figure that proves it", main, async ({ page }) => {
     await page.goto("questions/split-brain.html");
-    await expect(page.locator(".summary")).toContainText("Only the one with a majority can commit.");
+    await expect(page.locator(".summary")).toContainText("Only the leader with a majority can commit.");
     await expect(page.locator(".shown .f-member.leader")).toHaveCount(2);
     await expect(page.locator(".shown")).toBeInViewport({ ratio: 1 });
   });

@@ -7,26 +7,26 @@ const button = (page, name) => page.getByRole("button", { name, exact: true });
 test("front page: another member takes over, and the lab continues that run", main, async ({ page, p }) => {
   await p.openFront();
   await button(page, "Crash the leader").click();
-  await p.runUntilShown(".state[aria-busy=false]", "leads now, in term 2.");
+  await p.runUntilShown(".state[aria-busy=false]", "now leads term 2.");
   const [leader] = /S\d/.exec(await page.locator(".state").textContent());
   await page.getByRole("link", { name: "Continue in the lab" }).click();
-  await expect(p.story()).toContainText(RegExp(`Ann writes pizza.*Crash S1.*${leader} hears no leader`, "s"));
+  await expect(p.story()).toContainText(RegExp(`Ann writes pizza.*Crash S1.*${leader} times out`, "s"));
   await expect(page.locator(".notice")).toHaveCount(0);
   await p.client("Bob", "Read");
-  await expect(p.lastStep()).toContainText("tells Bob pizza");
+  await expect(p.lastStep()).toContainText("returns pizza to Bob");
 });
 
 test("front page: after two crashes, one click shows a lost write", async ({ page, p }) => {
   const dare = page.getByRole("link", { name: "Turn off one rule" });
   await p.openFront();
   await button(page, "Crash the leader").click();
-  await p.runUntilShown(".state[aria-busy=false]", "leads now");
+  await p.runUntilShown(".state[aria-busy=false]", "now leads");
   await expect(dare).toHaveCount(0);
   await button(page, "Crash the leader").click();
   await dare.click();
   await expect(page.locator(".step.future").first()).toBeVisible();
   await p.rest();
-  await expect(p.headline()).toHaveText("Ann was told OK for “sushi”, but then Bob read “pizza”.");
+  await expect(p.headline()).toHaveText("Ann got an OK for “sushi”, but then Bob read “pizza”.");
 });
 
 test("front page: three quick clicks stop the cluster, but lose nothing", async ({ page, p }) => {
@@ -34,7 +34,7 @@ test("front page: three quick clicks stop the cluster, but lose nothing", async 
   await p.withEngineHeld(() => button(page, "Crash the leader").click({ clickCount: 3 }));
   await p.runUntilShown(".state", "No quorum: only 2 of 5");
   await button(page, "Restart them").click();
-  await p.runUntilShown(".state[aria-busy=false]", "leads now");
+  await p.runUntilShown(".state[aria-busy=false]", "now leads");
   await expect(page.locator(".demo .f-scene > svg")).toHaveAccessibleName(/(pizza.*){5}/);
 });
 
@@ -47,7 +47,7 @@ test("front page: its figure works on a slide, by keyboard and without motion", 
   await p.openFront(src);
   await expect(page.locator("a:visible, .embed:visible")).toHaveCount(0);
   await p.member("S1").press("Enter");
-  await p.runUntilShown(".state", "leads now");
+  await p.runUntilShown(".state", "now leads");
   await p.key("Enter");
   await p.runUntilShown(".state", "Every member has pizza.");
 });

@@ -56,7 +56,7 @@ test("while the engine loads, the button shows progress, and three clicks crash 
 
   release();
   await expect(page.locator(".primary-button")).toHaveText("Crash the leader");
-  await site.runUntilShown(".state[aria-busy=false]", "leads now, in term 2");
+  await site.runUntilShown(".state[aria-busy=false]", "now leads term 2");
   await expect(page.locator(".demo .f-member.down")).toHaveCount(1);
 });
 

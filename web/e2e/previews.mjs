@@ -28,7 +28,7 @@ async function openFigure(browser, address, scale) {
 export async function frontPreview(browser, url, path) {
   const page = await openFigure(browser, url, 1.2);
   await page.getByRole("button", { name: "Crash the leader" }).click();
-  await new Site(page).runUntilShown(".state", "leads now");
+  await new Site(page).runUntilShown(".state", "now leads");
   await page.addStyleTag({ content: ".primary-button { display: none !important }" });
   await page.screenshot({ path });
   await page.context().close();

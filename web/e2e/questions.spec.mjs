@@ -44,7 +44,7 @@ test("the menu plays a question, and its address leads back to it", async ({ pag
   await p.key("Escape");
   await p.ask("Can a returning member depose the leader?");
   await expect(page).toHaveURL(/lab\.html#q=returning$/);
-  await expect(p.story()).toContainText("gives up its crown");
+  await expect(p.story()).toContainText("and steps down");
   await p.move("Use etcd’s settings");
   await expect(p.story()).toContainText("follows S1 in term 1");
 

@@ -29,7 +29,7 @@ test("a wrong rule is refuted as it is natively, by keyboard", main, async ({ pa
   await audit(page, "a counterexample");
   await screenshot(page, "rules");
 
-  await expect(page.locator(".story-key")).toContainText("was told OK");
+  await expect(page.locator(".story-key")).toContainText("got an OK");
   await page.locator(".w-step-buttons button").last().press("Enter");
   await expect(page.locator(".f-client.harm").first()).toBeVisible();
   await button(page, "Replay with the paper’s rule").press("Enter");

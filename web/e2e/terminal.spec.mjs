@@ -366,7 +366,7 @@ test("the lab takes a tutorial's commands", async ({ page, p }) => {
   await paste(page, page.getByLabel("Command"), text);
   await p.key("Enter");
   await p.rest();
-  await expect(p.lastStep()).toContainText("tells Ann mine = 1");
+  await expect(p.lastStep()).toContainText("returns mine = 1 to Ann");
   for (const line of ["etcdctl txn --interactive", 'value("mine") = "1"', "", "put mine 2", "", ""])
     await p.type(line);
   await expect(p.headline()).toHaveText("Every member has mine = 2.");

@@ -218,7 +218,7 @@ func (r *replay) clientLane(name string) figure.Lane {
 		case e.Client != name:
 		case e.Kind == trace.LockClaimed:
 			token := fmt.Sprint("token ", e.Claim.Token)
-			begin(e.Time, figure.ActiveBar, "has the lock, with "+token, token)
+			begin(e.Time, figure.ActiveBar, "holds the lock with "+token, token)
 		case e.Kind == trace.ClientResumed:
 			begin(e.Time, figure.ActiveBar, "thinks it still has the lock", "wakes up")
 		case e.Kind == trace.LockReleased:

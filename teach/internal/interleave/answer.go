@@ -176,11 +176,11 @@ func checkTypography(text string) error {
 		case c == '"' || c == '\'':
 			quote = c
 		case strings.ContainsRune("“”„‘’‚«»", c):
-			return fmt.Errorf(`%c is a typographic quote: write a straight one, " or '`, c)
+			return fmt.Errorf(`%c is a typographic quote: use a straight one, " or '`, c)
 		case strings.ContainsRune("–—−", c):
-			return fmt.Errorf("%c is a typographic dash: write - in a difference, and -- before an option", c)
+			return fmt.Errorf("%c is a typographic dash: use - for subtraction and -- before an option", c)
 		case c == '\u00a0':
-			return errors.New("the line has a no-break space: write an ordinary one")
+			return errors.New("the line has a no-break space: replace it with a regular space")
 		}
 	}
 	return nil
@@ -264,7 +264,7 @@ func (t *Task) parsePick(picks []string, sentence string, isTyped bool) error {
 			case picks[i] != "":
 				return errors.New("this choice is made twice: keep one line")
 			case isTyped && c.FillsBlank():
-				return errors.New(`a typed transaction takes the place of this choice: remove this line, or the "txn"`)
+				return errors.New(`a typed transaction replaces this choice: remove either this line or the "txn"`)
 			default:
 				picks[i] = o.Label
 				return nil

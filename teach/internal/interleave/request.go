@@ -185,7 +185,7 @@ func (t *Task) parseOperation(text string, commands []string) (op operation, err
 	const pairFields = 4
 	returnsPair := command == "get" || command == "watch"
 	if len(names) > pairFields || (len(names) > 1 && !returnsPair) {
-		return op, errors.New("too many variables: get returns value, mod revision, create revision and version; " +
+		return op, errors.New("too many variables: get returns value, mod revision, create revision, and version; " +
 			"other requests return one number")
 	}
 	return op, nil
@@ -348,7 +348,7 @@ func explainCompareError(text string, err error) error {
 	case containsAny(" or ", "||"):
 		return errors.New(`etcd has no "or": the transaction succeeds only if all compares are true`)
 	case containsAny("==", "<=", ">=") || err == nil:
-		return errors.New("etcd compares only with =, !=, < and >")
+		return errors.New("etcd only supports the operators =, !=, <, and >")
 	case containsAny(" + ", " - "):
 		return errors.New("write a sum without spaces, such as $r+1")
 	default:

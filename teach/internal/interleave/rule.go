@@ -53,7 +53,7 @@ func (s *Step) Harm() *Harm {
 // stuck returns a violation of the built-in rule that every client finishes its program.
 func stuck(headline string, reason any) *clause {
 	return &clause{rule: &clause{
-		headline: Text{literal(headline)}, explanation: Text{literal(fmt.Sprintf("The reason: %v.", reason))},
+		headline: Text{literal(headline)}, explanation: Text{literal(fmt.Sprintf("Reason: %v.", reason))},
 		caption: Text{literal("is stuck")},
 	}}
 }

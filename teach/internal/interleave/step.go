@@ -246,7 +246,7 @@ func (s *Step) proceed(seen outcome) *clause {
 	}
 	if c.Sent == s.After.limit && !s.After.Done(i) {
 		violated := task.overLimit
-		violated.rule = stuck(client.Name+" does not finish.", "the limit is "+formatNumber(c.Sent)+" requests").rule
+		violated.rule = stuck(client.Name+" doesn’t finish.", "the limit is "+formatNumber(c.Sent)+" requests").rule
 		return &violated
 	}
 	return nil

@@ -388,7 +388,7 @@ func (t *Task) counterIndex(name string) int {
 func (p *parser) declare(name string) error {
 	switch {
 	case !syntax.IsName(name) || isReserved(name) || p.counterIndex(name) >= 0:
-		return fmt.Errorf("%s can't be the name of a variable: choose another", syntax.Quote(name))
+		return fmt.Errorf("%s can't be used as a variable name: choose another", syntax.Quote(name))
 	case slices.Contains(p.Variables, name):
 	case len(p.Variables) == maxVariables:
 		return fmt.Errorf("a task has at most %d variables", maxVariables)
@@ -467,7 +467,7 @@ func (p *parser) parseCounter(line SourceLine) error {
 	case !ok || (hasValue && line.Keyword == "count"):
 		return errors.New(`expected a counter such as "count charges when wrote(balance)"`)
 	case !syntax.IsName(name) || isReserved(name) || slices.Contains(p.Variables, name) || p.counterIndex(name) >= 0:
-		return fmt.Errorf("%s can't be the name of a counter: choose another", syntax.Quote(name))
+		return fmt.Errorf("%s can't be used as a counter name: choose another", syntax.Quote(name))
 	case len(p.counters) == maxVariables:
 		return fmt.Errorf("a task has at most %d counters", maxVariables)
 	}

@@ -159,13 +159,13 @@ func effectOf(e *history.Entry, value string) Effect {
 		return Effect{Value: fmt.Sprint(e.Value), Text: fmt.Sprintf("%s writes %v.", e.Name, e.Value)}
 	case isSwap && swap[0] == value:
 		written := fmt.Sprint(swap[1])
-		return Effect{Value: written, Text: fmt.Sprintf("%s finds %s, and writes %s.", e.Name, value, written)}
+		return Effect{Value: written, Text: fmt.Sprintf("%s finds %s and writes %s.", e.Name, value, written)}
 	case isSwap:
-		return Effect{Value: value, Mismatch: "would fail", Text: e.Name + " would fail, but was told OK."}
+		return Effect{Value: value, Mismatch: "would fail", Text: e.Name + " would fail but got an OK."}
 	case e.Result == value:
 		return Effect{Value: value, Text: fmt.Sprintf("%s reads %s.", e.Name, value)}
 	}
 
-	text := fmt.Sprintf("%s would read %s, but was told %v.", e.Name, value, e.Result)
+	text := fmt.Sprintf("%s would read %s but got %v.", e.Name, value, e.Result)
 	return Effect{Value: value, Mismatch: "would be " + value, Text: text}
 }

@@ -280,26 +280,26 @@ func TestDisplay(t *testing.T) {
 }
 
 func TestExplain(t *testing.T) {
-	const nothing = " There were no failure requests, and nothing was written."
+	const nothing = " The failure branch was empty, and nothing was written."
 	for _, c := range []struct{ txn, note, text string }{
 		{
 			`'mod("k") = "2"' --else 'get k'`, "the mod revision of k is 3, not 2",
 			"`mod(\"k\") = \"2\"` was false: `k` was last written at revision 3. " +
-				"So only `get k` ran, and nothing was written.",
+				"As a result, only `get k` ran, and nothing was written.",
 		},
 		{
 			`'value("k") = "b"' --compare 'value("k") = "c"' --else 'put k c'`, "the value of k is b, not c",
 			"`value(\"k\") = \"c\"` was false: `k` had been set to `b` at revision 3. " +
-				"So only `put k c` ran, which created revision 4.",
+				"As a result, only `put k c` ran, which created revision 4.",
 		},
 		{
 			`'create("k") = "0"' --else 'del x' --else 'get k'`, "k already exists",
-			"`create(\"k\") = \"0\"` was false: `k` existed, and was created at revision 2. " +
-				"So only the 2 failure requests ran, and nothing was written.",
+			"`create(\"k\") = \"0\"` was false: `k` already existed, created at revision 2. " +
+				"As a result, only the 2 failure requests ran, and nothing was written.",
 		},
 		{
 			`'value("x") != "b"'`, "x does not exist",
-			"`value(\"x\") != \"b\"` was false: `x` did not exist, and then every compare of the value is false." + nothing,
+			"`value(\"x\") != \"b\"` was false: `x` did not exist, and comparing a missing key’s value always fails." + nothing,
 		},
 		{
 			`'version("x") > "0"'`, "x does not exist",
@@ -316,7 +316,7 @@ func TestExplain(t *testing.T) {
 		},
 		{
 			`'lease("k") = "0"'`, "the lease of k is 000000000000001f, not 0",
-			"`lease(\"k\") = \"0\"` was false: `k` was attached to the lease 000000000000001f." + nothing,
+			"`lease(\"k\") = \"0\"` was false: `k` was attached to lease 000000000000001f." + nothing,
 		},
 	} {
 		b := New(newNode())
@@ -338,7 +338,7 @@ func TestSimilarKey(t *testing.T) {
 		b := New(newNode())
 		note := run(t, b, "put "+c.existing+" 5", fmt.Sprintf(`txn --compare 'value(%q) = "5"'`, c.compared))
 		text := formatText(figures(t, b).Failure)
-		isInText := strings.Contains(text, "did not exist (but `"+c.existing+"` did), and then")
+		isInText := strings.Contains(text, "did not exist (but `"+c.existing+"` did), and comparing")
 		if note != c.note || isInText != strings.Contains(c.note, "but") {
 			t.Errorf("%s instead of %s:\n%s\n%s", c.compared, c.existing, note, text)
 		}

@@ -70,7 +70,7 @@ func (b *Board) explain(ctx context.Context, request kv.TxnRequest, response kv.
 		note = m.note()
 		m.explain(f)
 	} else {
-		f.say("A compare was false, but its keys could not be read to find out which. ")
+		f.say("One of the compares was false, but the keys couldn’t be read to find out which. ")
 	}
 
 	f.describeBranch(request.Failure)
@@ -91,13 +91,13 @@ func (f *Failure) code(text string) { f.Text = append(f.Text, Phrase{Text: text,
 func (f *Failure) describeBranch(requests []kv.Request) {
 	switch len(requests) {
 	case 0:
-		f.say("There were no failure requests")
+		f.say("The failure branch was empty")
 	case 1:
-		f.say("So only ")
+		f.say("As a result, only ")
 		f.code(display(kv.Command(requests[0]), maxText))
 		f.say(" ran")
 	default:
-		f.say("So only the %d failure requests ran", len(requests))
+		f.say("As a result, only the %d failure requests ran", len(requests))
 	}
 }
 
@@ -271,19 +271,19 @@ func (m mismatch) describeKey(f *Failure) {
 
 	switch p := m.Pair; {
 	case !m.exists() && m.Target == kv.TargetValue:
-		f.say(", and then every compare of the value is false")
+		f.say(", and comparing a missing key’s value always fails")
 	case !m.exists():
 		f.say(", so the %s counted as 0", m.Target.FieldName())
 	case m.Target == kv.TargetCreate:
-		f.say(" existed, and was created at revision %d", p.CreateRevision)
+		f.say(" already existed, created at revision %d", p.CreateRevision)
 	case m.Target == kv.TargetVersion && p.Version == 1:
-		f.say(" was created at revision %d, and not written since", p.ModRevision)
+		f.say(" was created at revision %d and hadn’t been written since", p.ModRevision)
 	case m.Target == kv.TargetVersion:
 		f.say(" had been written %d times, counting from its creation at revision %d", p.Version, p.CreateRevision)
 	case m.Target == kv.TargetLease && p.Lease == 0:
 		f.say(" had no lease")
 	case m.Target == kv.TargetLease:
-		f.say(" was attached to the lease %s", ctl.FormatLease(p.Lease))
+		f.say(" was attached to lease %s", ctl.FormatLease(p.Lease))
 	case m.Target == kv.TargetValue:
 		f.say(" had been set to ")
 		f.code(display(p.Value, maxShortText))

@@ -216,7 +216,7 @@ func (c *call) dispatch(ctx context.Context) (err error) {
 	}
 
 	if c.Getenv("ETCDCTL_API") == "2" {
-		c.hint("etcdctl 3.7 ignores ETCDCTL_API, and speaks only version 3")
+		c.hint("etcdctl 3.7 ignores ETCDCTL_API and speaks only version 3")
 	}
 	return c.command.run(c, ctx)
 }
@@ -265,7 +265,7 @@ func (c *call) status(ctx context.Context) (Status, error) {
 func (c *call) explainError(ctx context.Context, err error) (note shell.Note) {
 	switch {
 	case errors.Is(err, kv.ErrLeaseNotFound) && c.client.Cluster != nil: // a request for the note would join the run
-		note.Text = "that lease has ended, or never existed"
+		note.Text = "that lease has ended or never existed"
 		note.Suggestion = "etcdctl lease list"
 	case errors.Is(err, kv.ErrLeaseNotFound):
 		return c.offerLease(ctx)
@@ -280,7 +280,7 @@ func (c *call) explainError(ctx context.Context, err error) (note shell.Note) {
 			note.Text = fmt.Sprintf("the newest revision is %d", status.Revision)
 		}
 	case errors.Is(err, context.DeadlineExceeded) && c.client.Cluster == nil: // the lab's story says why
-		note.Text = "the node has not responded in time; a write may still take effect"
+		note.Text = "the node didn't respond in time; a write may still take effect"
 	}
 	return note
 }

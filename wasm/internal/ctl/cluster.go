@@ -76,7 +76,7 @@ func (c *call) namedEndpoints() (members []uint64) {
 		if match := memberAddress.FindStringSubmatch(address); match != nil {
 			id, _ = strconv.ParseUint(match[1]+match[2], 10, 64) // one of the two groups is empty
 		} else {
-			c.hint("%.40s stands for S%d here; to choose a member, write --endpoints=s3", address, id)
+			c.hint("%.40s refers to S%d here; to choose a member, use --endpoints=s3", address, id)
 		}
 		members = append(members, id)
 	}
@@ -209,9 +209,9 @@ func (c *call) changeMember(ctx context.Context, change Change, outcome string) 
 		return nil
 	case change == AddVoter:
 		c.hint("the lab calls it S%d, starts it for you, and lets it catch up first; "+
-			"etcd would give it a vote at once", id)
+			"etcd would make it a voter right away", id)
 	case isNew:
-		c.hint("the lab calls it S%d, and starts it for you", id)
+		c.hint("the lab calls it S%d and starts it for you", id)
 	}
 	c.Printf("Member %x %s cluster %x\n", id, outcome, before.Cluster)
 	return nil

@@ -80,7 +80,7 @@ func requestFlags(command string, scenarioOnly ...string) (flags []flag) {
 var root *command
 
 const (
-	oneMember = "this terminal has a cluster of one member, which can't change"
+	oneMember = "this terminal has a single-member cluster, which can't be changed"
 	noUsers   = "this terminal has no authentication"
 	noFiles   = "this terminal has no files"
 	noBackups = noFiles +
@@ -92,7 +92,7 @@ var clusterFlag = flag{"cluster", "", boolFlag, "all members"}
 var globalFlags = slices.Concat(
 	[]flag{
 		{"help", "h", boolFlag, ""},
-		{"write-out", "w", textFlag, "the output format: simple, json, fields or table"},
+		{"write-out", "w", textFlag, "the output format: simple, json, fields, or table"},
 		{"hex", "", boolFlag, "print keys and values in hexadecimal"},
 		{"command-timeout", "", durationFlag, "how long to wait for a response (default 5s)"},
 		{"endpoints", "", textFlag, "in the lab, the members to connect to, such as s3:2379"},
@@ -113,7 +113,7 @@ func operationCommands() []*command {
 			flag{"print-value-only", "", boolFlag, "omit the keys"}, flag{"stream", "", boolFlag, ""}),
 	}, {
 		name: "put", arguments: "KEY [VALUE]", summary: "Set a key",
-		details: "Without VALUE, it is read from standard input. Write -- before a value that begins with a dash.\n",
+		details: "If you omit VALUE, it is read from standard input. Put -- before a value that begins with a dash.\n",
 		run:     (*call).runOperation, flags: requestFlags("put"),
 	}, {
 		name: "del", arguments: "KEY [END]", summary: "Delete a key, or the keys from KEY up to but not including END",
@@ -122,7 +122,7 @@ func operationCommands() []*command {
 	}}
 }
 
-const txnDetails = `It reads three lists from standard input, each followed by an empty line: the comparisons, the
+const txnDetails = `txn reads three lists from standard input, each followed by an empty line: the comparisons, the
 requests to run if all of them hold, and the requests to run otherwise.
 
   etcdctl txn <<EOF
@@ -134,7 +134,7 @@ requests to run if all of them hold, and the requests to run otherwise.
 
   EOF
 
-A comparison tests value, version, create or mod with =, !=, < or >.
+A comparison tests value, version, create, or mod with =, !=, <, or >.
 `
 
 func leaseCommands() []*command {
@@ -161,11 +161,11 @@ func memberCommands() []*command {
 		},
 		{
 			name: "add", arguments: "NAME", summary: "Add and start a member (in the lab)", run: (*call).runMemberAdd,
-			flags: append(unlisted(textFlag, "peer-urls"), flag{"learner", "", boolFlag, "give it no vote"}),
+			flags: append(unlisted(textFlag, "peer-urls"), flag{"learner", "", boolFlag, "add it as a non-voter"}),
 		},
 		{name: "remove", arguments: "ID", summary: "Remove a member (in the lab)", run: (*call).runMemberRemove},
 		{name: "update", refusal: "the members have no addresses to change"},
-		{name: "promote", arguments: "ID", summary: "Let a learner vote (in the lab)", run: (*call).runMemberPromote},
+		{name: "promote", arguments: "ID", summary: "Promote a learner (in the lab)", run: (*call).runMemberPromote},
 	}
 }
 
@@ -192,39 +192,40 @@ func init() {
 			{name: "list", summary: "Print the alarms", run: (*call).runAlarm},
 		},
 	}, {
-		name: "defrag", summary: "Free the space of compacted data", run: (*call).runDefrag, flags: []flag{clusterFlag},
+		name: "defrag", summary: "Free the space used by compacted data", run: (*call).runDefrag,
+		flags: []flag{clusterFlag},
 	}, {
 		name: "endpoint", summary: "Check the node", flags: []flag{clusterFlag}, children: append([]*command{
 			{name: "health", summary: "Check that the node responds", run: (*call).runHealth},
-			{name: "status", summary: "Print the node's size, term and index", run: (*call).runStatus},
-		}, refused("this terminal computes no hashes", "hashkv")...),
+			{name: "status", summary: "Print the node's size, term, and index", run: (*call).runStatus},
+		}, refused("this terminal doesn't compute hashes", "hashkv")...),
 	}, {
 		name: "move-leader", arguments: "ID", summary: "Make another member the leader (in the lab)",
 		run: (*call).runMoveLeader,
 	}, {
 		name: "watch", arguments: "KEY [END] [-- COMMAND]", summary: "Print changes as they happen",
-		details: "COMMAND runs after each event, with ETCD_WATCH_KEY, _VALUE, _EVENT_TYPE and _REVISION set.\n",
+		details: "COMMAND runs after each event, with ETCD_WATCH_KEY, _VALUE, _EVENT_TYPE, and _REVISION set.\n",
 		run:     (*call).runWatch,
 		flags: append(requestFlags("watch", "from-key", "require-leader", "once"),
 			flag{"interactive", "i", boolFlag, `read the commands "watch KEY" and "progress" from standard input`},
 			flag{"progress-notify", "", boolFlag, ""}),
 	}, {
-		name: "version", summary: "Print the version that is imitated", run: (*call).runVersion, isLocal: true,
+		name: "version", summary: "Print the etcdctl version being imitated", run: (*call).runVersion, isLocal: true,
 	}, {
-		name: "lease", summary: "Grant, renew and revoke leases", children: leaseCommands(),
+		name: "lease", summary: "Grant, renew, and revoke leases", children: leaseCommands(),
 	}, {
 		name: "member", summary: "List or change the members", children: memberCommands(),
 	}}, refused(noBackups, "snapshot"), refused("this terminal has no second cluster", "make-mirror"), []*command{{
 		name: "lock", arguments: "NAME [COMMAND]", summary: "Hold a lock until you stop it, or while COMMAND runs",
-		run: (*call).runLock, flags: []flag{{"ttl", "", intFlag, "the seconds of the lock's lease (default 10)"}},
+		run: (*call).runLock, flags: []flag{{"ttl", "", intFlag, "the lease's TTL in seconds (default 10)"}},
 	}, {
-		name: "elect", arguments: "NAME [VALUE]", summary: "Be a candidate in an election until you stop it",
+		name: "elect", arguments: "NAME [VALUE]", summary: "Campaign in an election until you stop it",
 		run: (*call).runElect, flags: []flag{{"listen", "l", boolFlag, "print each leader instead"}},
 	}, {
 		name: "auth", summary: "Show that authentication is off", children: append([]*command{
 			{name: "status", summary: "Print whether authentication is on", run: (*call).runAuthStatus},
 		}, refused(noUsers, "enable", "disable")...),
-	}}, refused(noUsers, "user", "role"), refused("this terminal runs no benchmarks", "check"),
+	}}, refused(noUsers, "user", "role"), refused("this terminal doesn't run benchmarks", "check"),
 		refused(noFiles, "completion"), refused("this terminal has only one version", "downgrade"), []*command{
 			{name: "options", summary: "List the flags of all commands", run: (*call).runOptions, isLocal: true},
 			{name: "help", arguments: "[COMMAND]", summary: "Describe a command", run: (*call).runHelp, isLocal: true},

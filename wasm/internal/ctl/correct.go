@@ -15,18 +15,18 @@ import (
 type correction struct{ pattern, replacement, note string }
 
 const (
-	formatsNote  = "the flag for the format is -w, with simple, json, fields or table"
-	version2Note = "version 3 has other commands and flags:"
+	formatsNote  = "set the output format with -w: simple, json, fields, or table"
+	version2Note = "version 3 uses different commands and flags:"
 )
 
 // corrections lists the mistakes that come from tutorials, from kubectl and from version 2. The first match is used.
 var corrections = []correction{
 	{`(?:--output|--format|-o)[= ]?(simple|fields|table)`, "-w $1", formatsNote},
 	{`--json|(?:--output|--format|-o|--write-out|-w)[= ]?[\w-]+`, "-w json", formatsNote},
-	{`--?recursive|--recurse|-[rR]`, "--prefix", "version 3 has --prefix instead"},
+	{`--?recursive|--recurse|-[rR]`, "--prefix", "version 3 uses --prefix instead"},
 	{`get (?:--all|-A)`, `get "" --prefix`, "for all keys, use an empty prefix"},
 	{`grant --ttl[= ](\d+)s?`, "grant $1", "the TTL is an argument"},
-	{`--ttl[= ](\d+)s?`, "--lease=$(etcdctl lease grant $1 | awk '{print $$2}')", "version 3 has leases instead"},
+	{`--ttl[= ](\d+)s?`, "--lease=$(etcdctl lease grant $1 | awk '{print $$2}')", "version 3 uses leases instead"},
 	{`--revision|--index`, "--rev", ""},
 	{`--values?(?:-only)?`, "--print-value-only", ""},
 	{`--peers|-C`, "--endpoints", version2Note},
@@ -34,11 +34,11 @@ var corrections = []correction{
 	{`--key-file`, "--key", version2Note},
 	{`--username|-u`, "--user", version2Note},
 	{`--(?:total-|request-)?timeout`, "--command-timeout", ""},
-	{`(--\w+-timeout[= ]\d+)`, "${1}s", "a time needs a unit"},
+	{`(--\w+-timeout[= ]\d+)`, "${1}s", "a duration needs a unit"},
 	{`--sort[= ]((?i)key|value|version|create|modify)`, "--sort-by=$1", ""},
 	{`--(?:forever|quorum|sort)(?:=true)?`, "", "version 3 does that without a flag"},
-	{`etcdctl (?:--version|-v)`, "etcdctl version", "it is a command"},
-	{`put (\S+) (-[^- ]\S*)(.*)`, "put $1$3 -- $2", "write -- before a value that begins with a dash"},
+	{`etcdctl (?:--version|-v)`, "etcdctl version", "version is a command, not a flag"},
+	{`put (\S+) (-[^- ]\S*)(.*)`, "put $1$3 -- $2", "put -- before a value that begins with a dash"},
 	{`set|update`, "put", version2Note},
 	{`rm|delete`, "del", version2Note},
 	{`ls (/\S*)`, "get $1 --prefix --keys-only", version2Note},

@@ -201,7 +201,7 @@ func (l *commandLine) refuseFlag(word string, err error) *exitError {
 	f.refused, _, _ = strings.Cut(word, "=")
 	// Dropping the flag is no safe suggestion: it may be one like --dry-run.
 	f.note = shell.Note{
-		Text:       "compare " + f.refused + " with the flags above, and with the global ones:",
+		Text:       "compare " + f.refused + " with the flags above and the global ones:",
 		Suggestion: "etcdctl options",
 	}
 

@@ -55,9 +55,9 @@ func rephrase(err error) error {
 	case bad.Option == "lease":
 		_, err := strconv.ParseInt(bad.Value, 16, 64) // etcdctl quotes this error
 		return fail(exitBadArguments, "bad lease ID (%w), expecting ID in Hex", err).
-			explain("use an ID that lease grant has printed")
+			explain("use an ID printed by lease grant")
 	case bad.Option == "order":
-		return fail(exitBadFeature, "bad sort order %s", bad.Value).explain("it is ASCEND or DESCEND")
+		return fail(exitBadFeature, "bad sort order %s", bad.Value).explain("use ASCEND or DESCEND")
 	case bad.Option == "sort-by":
 		return fail(exitBadFeature, "bad sort target %s", bad.Value).explain("%v", bad.Err)
 	// The only other option whose value can be invalid is --consistency.
@@ -88,7 +88,7 @@ func (c *call) parseOperation(ctx context.Context, l *commandLine) (kv.Request, 
 	}
 
 	if len(args) > 2 {
-		c.hint("etcdctl ignores the words after %s; a text with spaces needs quotes", syntax.Quote(args[1]))
+		c.hint("etcdctl ignores the words after %s; put quotes around text that contains spaces", syntax.Quote(args[1]))
 	}
 	parsed, err := l.parse(args[:min(len(args), 2)]...)
 	if err != nil {

@@ -22,7 +22,7 @@ func (c *call) runGrant(ctx context.Context) error {
 	}
 	request, err := c.parseNumber(10)
 	if err != nil {
-		return fail(exitBadArguments, "bad TTL (%w)", err).explain("it is a whole number of seconds")
+		return fail(exitBadArguments, "bad TTL (%w)", err).explain("the TTL must be a whole number of seconds")
 	}
 
 	response, err := do[kv.LeaseGrantResponse](ctx, c, request)
@@ -43,7 +43,7 @@ func (c *call) parseLeaseArgument(need string) (kv.Request, error) {
 	id, err := strconv.ParseInt(c.args[0], 16, 64)
 	if err != nil {
 		return nil, fail(exitBadArguments, "bad lease ID arg (%w), expecting ID in Hex", err).
-			explain("use an ID that lease grant has printed")
+			explain("use an ID printed by lease grant")
 	}
 	c.lease = kv.LeaseID(id)
 	return c.parseNumber(16)
@@ -147,13 +147,13 @@ func (c *call) offerLease(ctx context.Context) shell.Note {
 	list, err := do[kv.LeaseListResponse](ctx, c, kv.LeaseListRequest{})
 	// Any other lease may be another tab's, and revoking it would release that tab's lock.
 	if err != nil || len(list.Leases) == 0 || (c.command.name == "revoke" && !slices.Contains(list.Leases, last)) {
-		return shell.Note{Text: "the server chooses each ID: use one that lease grant prints here"}
+		return shell.Note{Text: "the server chooses lease IDs: run lease grant here to get one"}
 	}
 
-	note := shell.Note{Text: "the server chooses each ID, and yours is " + FormatLease(last)}
+	note := shell.Note{Text: "the server chooses lease IDs, and yours is " + FormatLease(last)}
 	if !slices.Contains(list.Leases, last) {
 		last = list.Leases[len(list.Leases)-1]
-		note.Text = "the server chooses each ID; one that exists is " + FormatLease(last)
+		note.Text = "the server chooses lease IDs; an existing one is " + FormatLease(last)
 	}
 
 	// Suggest the same command with that lease.

@@ -22,7 +22,7 @@ func TestLimits(t *testing.T) {
 		{"seq 2000000000 >/dev/null", "MiB of data"},
 		{"seq 2000000000 | tail -1", "MiB of data"},
 		{"echo {1..999999999}", "at most 10000 arguments"},
-		{"x=a; while true; do x=$x$x; done", "with 4 MiB in all"},
+		{"x=a; while true; do x=$x$x; done", "totaling 4 MiB"},
 		{big + "while true; do y=$x; done", "MiB of data"},
 		{big + `while true; do printf %s "$x"; done`, "MiB of output"},
 		{big + `etcdctl put k "$x"; while true; do etcdctl get k >/dev/null; done`, "MiB of data"},
@@ -38,7 +38,7 @@ func TestLimits(t *testing.T) {
 		{strings.Repeat("true && ", 50_000) + "true", "too many parts"},
 		{strings.Repeat("cat | ", 50_000) + "cat", "too many parts"},
 		{"cat <<EOF\n" + strings.Repeat("etcdctl put a 1\n", 9000), "the command is too long"},
-		{strings.Repeat("\n", 20_000), "the input is ignored"},
+		{strings.Repeat("\n", 20_000), "the input was ignored"},
 		{big + `echo "$x" | grep -E '( *){900}x'`, "MiB of data"},
 		{"echo '" + strings.Repeat("[", 900) + strings.Repeat("]", 900) + "' | jq", "nested too deeply"},
 	} {

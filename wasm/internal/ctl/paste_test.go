@@ -13,7 +13,7 @@ func TestPasteKeepsData(t *testing.T) {
 	const (
 		branches = "\nvalue(\"a\") = \"1\"\n\nput a 2\n\ndel a\n\n"
 		deleteP  = "\netcdctl del \"$P\" --prefix"
-		dropped  = "the rest of the paste is ignored"
+		dropped  = "the rest of the paste was ignored"
 	)
 	for _, c := range []struct{ paste, value, message string }{
 		{"etcdctl --endpoints=<host> txn -i" + branches, "1", ""},

@@ -57,7 +57,7 @@ func (c *call) render(node Status, response any) (string, error) {
 	default:
 		f := errUnsupportedFormat("table").explain("tables are only for member list and endpoint")
 		if r, ok := response.(kv.Response); ok && kv.Wrote(r) {
-			f.note.Text += "; the change was made nevertheless"
+			f.note.Text += "; the change was still made"
 		}
 		return "", f
 	}

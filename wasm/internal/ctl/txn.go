@@ -96,7 +96,7 @@ func (c *call) readTxn(ctx context.Context) (kv.Request, error) {
 	// Explain the wait to a user who gets no prompts and has pasted no input.
 	if c.Interactive() && !c.isSet("interactive") && len(c.Pasted(1)) == 0 {
 		c.Note(shell.Note{
-			Text: "txn now reads compares, success requests and failure requests; an empty line ends each list",
+			Text: "enter the compares, success requests, and failure requests, ending each list with an empty line",
 		})
 	}
 
@@ -273,7 +273,7 @@ func parseCompare(line string) (kv.Compare, error) {
 	if meant, err := etcdctl.ParseCompare(line); err == nil && meant.End == "" {
 		return meant, f.explain("etcdctl needs exactly these quotes and spaces: %s", formatCompare(meant))
 	}
-	return kv.Compare{}, f.explain(`expected one such as value("key") = "text", or an empty line to end the compares`)
+	return kv.Compare{}, f.explain(`expected a compare such as value("key") = "text", or an empty line to end the list`)
 }
 
 func formatCompare(c kv.Compare) string {
@@ -309,7 +309,7 @@ func splitRequest(line string) (words []string, err error) {
 			word = line[1 : end-1]
 			if quote == '"' {
 				if word, err = strconv.Unquote(line[:end]); err != nil {
-					return nil, fail(exitInvalidInput, "%w", err).explain("double quotes have Go's escapes")
+					return nil, fail(exitInvalidInput, "%w", err).explain("double-quoted text uses Go's escapes")
 				}
 			}
 		}
@@ -347,7 +347,7 @@ func (c *call) parseTxnOptions() (etcdctl.Command, error) {
 			explain("%s: see etcdctl help txn", invented)
 	}
 
-	note := shell.Note{Text: invented + ", and can't express this transaction"}
+	note := shell.Note{Text: invented + ", and it can't express this transaction"}
 	if script, ok := formatTxn(parsed.Request.(kv.TxnRequest)); ok {
 		note = shell.Note{Text: invented + ". It reads the transaction from standard input:", Suggestion: script}
 	}

@@ -88,7 +88,7 @@ func control(c *inject.Session, command *Command) error {
 	case ExpireLease:
 		id, err := strconv.ParseInt(command.Text, 10, 64)
 		if err != nil {
-			return fmt.Errorf("expected the ID of a lease as a decimal number, found %q", command.Text)
+			return fmt.Errorf("expected a lease ID as a decimal number, found %q", command.Text)
 		}
 		err = c.ExpireLease(kv.LeaseID(id))
 		// A lease that is already gone counts as expired.

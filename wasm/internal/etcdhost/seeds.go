@@ -85,11 +85,11 @@ func formatCrashes(passed []*attemptResult) string {
 
 	switch {
 	case crashed > 0:
-		return fmt.Sprint("Seeds in which the program crashed: ", crashed)
+		return fmt.Sprint("Runs in which the program crashed: ", crashed)
 	case hasProcess:
-		return "Program crashes weren't tested, because no seed had a program-crash fault."
+		return "Program crashes weren't tested because no run had a program-crash fault."
 	default:
-		return "Program crashes weren't tested, because the program-crash fault only affects code in cluster.process."
+		return "Program crashes weren't tested because the program-crash fault only affects code in cluster.process."
 	}
 }
 
@@ -121,7 +121,7 @@ func shrink(ctx context.Context, test string, failed *attemptResult, run func(Tr
 	r.OmitHazardsOf(control)
 	note := shrunk.String()
 	if shrunk.IsFlaky() {
-		note += "Does the program use real I/O, node:crypto, or state from an earlier seed?\n"
+		note += "Does the program use real I/O, node:crypto, or state from an earlier run?\n"
 	}
 
 	report := r.Report("", note)

@@ -75,7 +75,7 @@ func (e *Engine) dispatch(c *Command) (r Response, err error) {
 		r.Start = int64(experiment.Start(s))
 	case CmdShare:
 		if r.Text = (&link.Link{Scenario: e.scenario}).String(); len(r.Text) > link.MaxText {
-			err = errors.New("the link would be too long: share the text of the scenario instead")
+			err = errors.New("the link would be too long: share the scenario's text instead")
 		}
 	default:
 		err = fmt.Errorf("there is no command %q", c.Kind)
@@ -123,7 +123,7 @@ func (e *Engine) collect(records []string) error {
 	for _, encoded := range records {
 		var r record
 		if json.Unmarshal([]byte(encoded), &r) != nil || !e.hasVariant(r.Variant) {
-			return fmt.Errorf("this is no run of the experiment: %s", encoded)
+			return fmt.Errorf("this run is not part of the experiment: %s", encoded)
 		}
 		e.runs[r.Variant] = append(e.runs[r.Variant], r.Run)
 	}

@@ -33,38 +33,38 @@ func newClaim(pattern, facts string) claim {
 }
 
 var claims = []claim{
-	newClaim(`@hears? no leader`, "@ times out"),
+	newClaim(`@times? out and`, "@ times out"),
 	newClaim(`@.*asks? for votes in term N`, "@ is candidate in $1;@ asks for votes in $1"),
 	newClaim(`@.*asks? whether .* could win`, "@ asks for pre-votes"),
 	newClaim(`@.*wins term N`, "@ is leader in $1"),
 	newClaim(`@.*wins term N once it has N of N votes`, "@ has $2 votes in $1;@ counts $3 voters"),
-	newClaim(`@says? no to §`, "@ grants $1 false"),
-	newClaim(`@says? yes to §`, "@ grants $1 true"),
-	newClaim(`@says? .* to §.* logs? (?:is|are) (longer|newer)`, "@ is $2 than $1"),
-	newClaim(`@says? no: (?:it|each) has voted for itself in term N`, "@ has voted for @ in $1"),
-	newClaim(`@says? no: (?:its|their) #N is from another term`, "@ rejects $1"),
-	newClaim(`@learns of term N from §, and gives up`, "@ steps down in $1;@ hears from $2"),
-	newClaim(`@(?:says OK|commits .*) as soon as N of N have`, "@ applies with $1 copies;@ counts $2 voters"),
+	newClaim(`@won’t vote for §`, "@ grants $1 false"),
+	newClaim(`@votes? for §`, "@ grants $1 true"),
+	newClaim(`@(?:won’t )?votes? for §.* logs? (?:is|are) (longer|newer)`, "@ is $2 than $1"),
+	newClaim(`@won’t vote for anyone else: (?:it|each) has voted for itself in term N`, "@ has voted for @ in $1"),
+	newClaim(`@refuses? because (?:its|their) #N is from another term`, "@ rejects $1"),
+	newClaim(`@learns of term N from § and steps down`, "@ steps down in $1;@ hears from $2"),
+	newClaim(`@(?:acknowledges|commits) .* as soon as N of N have`, "@ applies with $1 copies;@ counts $2 voters"),
 	newClaim(`^Only N of N ha.* confirmed .* to §`, "$3 has an uncommitted entry with $1 copies;$3 counts $2 voters"),
 	newClaim(`@forwards .* to its leader, §`, "@ sends ForwardProposal to $1"),
 	newClaim(`@checks? with §`, "@ sends ReadIndex to $1"),
 	newClaim(`@(?:erases?|replaces?) (pizza|sushi|tacos)`, "@ loses $1"),
-	newClaim(`@(?:does not|don’t) get (pizza|sushi|tacos)`, "@ misses $1"),
-	newClaim(`@catch(?:es)? up from §`, "@ hears from $1;@ writes"),
+	newClaim(`@(?:doesn’t|don’t) receive (pizza|sushi|tacos)`, "@ misses $1"),
+	newClaim(`@catch(?:es)? up with §`, "@ hears from $1;@ writes"),
 	newClaim(`@needs #N, which § no longer has`, "@ lacks $1;$2 lacks $1"),
 	newClaim(`@installs? the snapshot of #1 to #N`, "@ installs $1"),
-	newClaim(`@starts? as .*, with term N and a log up to #N`, "@ starts with $1 and $2"),
-	newClaim(`@tells (\w+) (pizza|sushi|tacos)\.`, "$1 reads $2 at @"),
+	newClaim(`@starts? as .*, loading term N and a log up to #N`, "@ starts with $1 and $2"),
+	newClaim(`@returns (pizza|sushi|tacos) to (\w+)\.`, "$2 reads $1 at @"),
 	newClaim(`@tells (\w+) that there is no`, "$1 reads nothing at @"),
-	newClaim(`@knows of no leader`, "@ follows S0"),
+	newClaim(`@doesn’t know of a leader`, "@ follows S0"),
 	newClaim(`@can’t reach its leader, §`, "@ follows $1;@ is parted from $1"),
-	newClaim(`^The leader, §, has N of N`, "$1 reaches $2;$1 counts $3 voters"),
-	newClaim(`^That is a stale read`, "a read is behind"),
-	newClaim(`^The compare (holds|fails)`, "a compare $1"),
-	newClaim(`^(\w+) gets a lease of N s`, "$1 is granted $2"),
-	newClaim(`^(\w+)’s lease expires, and the key (\S+) goes`, "the lease of $1 expires;$2 is deleted"),
+	newClaim(`^§, the leader, has N of N`, "$1 reaches $2;$1 counts $3 voters"),
+	newClaim(`^This is a stale read`, "a read is behind"),
+	newClaim(`^The compare (succeeds|fails)`, "a compare $1"),
+	newClaim(`^(\w+) gets a lease with a TTL of N s`, "$1 is granted $2"),
+	newClaim(`^(\w+)’s lease expires, which deletes the key (\S+)\.$`, "the lease of $1 expires;$2 is deleted"),
 	newClaim(`^(\w+)’s key is (?:now )?the oldest under (\w+)/`, "$1 is first in $2"),
-	newClaim(`^(\w+)’s watch gets .*(pizza|sushi|tacos), at revision N`, "$1 sees $2 at $3"),
+	newClaim(`^(\w+)’s watch receives .*(pizza|sushi|tacos) at revision N`, "$1 sees $2 at $3"),
 	newClaim(`^(\w+) (?:gives up waiting for|stops waiting for|loses the connection to) §`, "$1 hears nothing from $2"),
 }
 
@@ -253,7 +253,7 @@ func (o *observer) noteVotes(e *trace.Event) {
 }
 
 func (o *observer) noteCompare(r kv.TxnResponse) {
-	o.note("a compare %s", map[bool]string{true: "holds", false: "fails"}[r.Succeeded])
+	o.note("a compare %s", map[bool]string{true: "succeeds", false: "fails"}[r.Succeeded])
 }
 
 func (o *observer) observeStore(e *trace.Event) {

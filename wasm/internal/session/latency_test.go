@@ -23,11 +23,11 @@ func TestDelays(t *testing.T) {
 		{[]string{"Ann type put a 1; get a"}, "2 × 20 ms to 21 ms", ""},
 		{[]string{"disk S1 slow 200", write}, "21 ms", ""},
 		{[]string{"disk S2 slow 200", "disk S3 slow 200", write}, "21 ms", ""},
-		{[]string{"disk S2 slow 200", "disk S3 slow 200", "disk S4 slow 200", write}, "222 ms", "202 ms for S2’s fsync."},
-		{[]string{"disk S2 slow 200", "disk S3 slow 200", "disk S4 slow 100", write}, "121 ms", "101 ms for S4’s fsync."},
+		{[]string{"disk S2 slow 200", "disk S3 slow 200", "disk S4 slow 200", write}, "222 ms", "202 ms waiting for S2’s fsync."},
+		{[]string{"disk S2 slow 200", "disk S3 slow 200", "disk S4 slow 100", write}, "121 ms", "101 ms waiting for S4’s fsync."},
 		{[]string{"disk S2 slow 200", "disk S3 slow 200", "disk S4 slow 200", read}, "30 ms", ""},
-		{[]string{"link latency 30ms", write}, "71 ms", "70 ms for the network: 4 messages, one after another."},
-		{[]string{"link latency 30ms", read}, "130 ms", "130 ms for the network: 6 messages, one after another."},
+		{[]string{"link latency 30ms", write}, "71 ms", "70 ms waiting for the network (4 messages in a row)."},
+		{[]string{"link latency 30ms", read}, "130 ms", "130 ms waiting for the network (6 messages in a row)."},
 		{[]string{"crash S3 S4 S5", write, "wait 1s", "restart S3"}, "", "for a leader with a quorum."},
 		{[]string{"isolate S3", read, "wait 1s", "heal"}, "", "for S3 to be reconnected."},
 		{[]string{"pause S3", read, "wait 1s", "resume S3"}, "", "for S3 to resume."},
@@ -94,7 +94,7 @@ func TestDelayOfAPauseOnASlowLink(t *testing.T) {
 func TestDelayIncludesTheElection(t *testing.T) {
 	withLab(t, func(l *lab) {
 		l.openAt(1500, "at 1s crash S1", "at 1.01s client Ann@S2 put a 1", "at 1.05s timeout S3")
-		l.checkSays("waited 52 ms for a leader with a quorum") // from 1.01 s until S3 wins at 1.062 s
+		l.checkSays("including 52 ms waiting for a leader with a quorum") // from 1.01 s until S3 wins at 1.062 s
 	})
 }
 

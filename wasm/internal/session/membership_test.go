@@ -52,7 +52,7 @@ func TestOwnErrorStopsTheLine(t *testing.T) {
 	withLab(t, func(l *lab) {
 		l.do(protocol.CmdExample, "9")
 		l.make("Ann type id=$(member add S10); echo went $((1+1))")
-		l.checkSays("at most 9 members", "stopped, because")
+		l.checkSays("at most 9 members", "stopped because")
 		l.checkOmits("went 2")
 
 		l.make("Ann type id=$(member remove S12); echo went $((1+2))")

@@ -64,20 +64,20 @@ func TestSentencesWaitForTheirMessages(t *testing.T) {
 		l.openAt(1051.5, election...)
 		l.checkSays("S3 asks for votes in term 2")
 		l.openAt(1056.5, election...)
-		l.checkOmits("says no")
+		l.checkOmits("won’t vote")
 		l.openAt(1057.5, election...)
-		l.checkSays("S2 says no to S3")
+		l.checkSays("S2 won’t vote for S3")
 
 		// A member that crashes while it saves has said nothing, whatever it sends after its restart.
 		l.openAt(1070, append(election, "at 1056500us crash S2", "at 1.06s restart S2")...)
-		l.checkOmits("says no")
+		l.checkOmits("won’t vote")
 	})
 }
 
 func TestAppendPrecedesItsLoss(t *testing.T) {
 	withLab(t, func(l *lab) {
 		l.openAt(1016, "at 1s isolate S3", "at 1.01s client Ann@S1 put lunch sushi")
-		l.checkSays("S1 appends sushi", "S3 does not get sushi")
+		l.checkSays("S1 appends sushi", "S3 doesn’t receive sushi")
 	})
 }
 
@@ -85,10 +85,10 @@ func TestOnlySavedCopiesCount(t *testing.T) {
 	const write = "at 1.5s client Ann@S1 put lunch sushi"
 	withLab(t, func(l *lab) {
 		l.openAt(1600, "at 1.2s disk S1 slow 200", write)
-		l.checkSays("S1 says OK as soon as 2 of 3 have sushi.", "The copies on S2 and S3 decide: S1 is still saving")
+		l.checkSays("S1 acknowledges sushi as soon as 2 of 3 have it.", "The copies on S2 and S3 are enough, even though S1 is still saving")
 
 		l.openAt(1600, write)
-		l.checkSays("S1 says OK as soon as 2 of 3 have sushi.")
+		l.checkSays("S1 acknowledges sushi as soon as 2 of 3 have it.")
 		l.checkOmits("still saving")
 
 		l.openAt(2900, "at 1.2s disk S1 slow 10000", "at 1.4s crash S2 S3", write)
@@ -105,7 +105,7 @@ func TestOnlyLastingStatesAreConcluded(t *testing.T) {
 			move := fmt.Sprintf("at %dms pause client Bob 1s", milliseconds)
 
 			l.openAt(1600, write, move)
-			l.checkSays("S1 says OK")
+			l.checkSays("S1 acknowledges")
 			l.checkOmits("has to wait")
 
 			l.openAt(1600, "at 1.49s crash S1", "at 1.5s timeout S2", move)
@@ -122,19 +122,19 @@ func TestLearnersCopyDoesNotCount(t *testing.T) {
 	const write = "at 2s client Ann@S1 put lunch sushi"
 	withLab(t, func(l *lab) {
 		l.openAt(2500, "at 1.1s members add-learner S4", "at 1.5s crash S2 S3", write)
-		l.checkSays("Only 1 of 3 has confirmed sushi", "S4 has it too, but the copy of a learner does not count.")
+		l.checkSays("Only 1 of 3 has confirmed sushi", "S4 has it too, but a learner’s copy doesn’t count.")
 
 		l.openAt(2500, "at 1.1s members add-learner S4", "at 1.5s crash S2 S3 S4", write)
 		l.checkSays("Only 1 of 3 has confirmed sushi")
-		l.checkOmits("does not count")
+		l.checkOmits("doesn’t count")
 	})
 }
 
 func TestHeartbeatsPreventTakeover(t *testing.T) {
-	const reason = "S2 and S3 still get its heartbeats, so nobody takes over."
+	const reason = "S2 and S3 still receive S1’s heartbeats, so nobody takes over."
 	withLab(t, func(l *lab) {
 		l.openAt(2900, "at 1.5s partition S2 S3 > S1")
-		l.checkSays("no quorum", reason)
+		l.checkSays("not a quorum", reason)
 		l.checkOmits("wins term 2")
 
 		for _, fault := range []string{"partition S1 > S2 S3", "isolate S1", "crash S2 S3"} {
@@ -149,7 +149,7 @@ func TestRepeatedElectionsStayInTheStory(t *testing.T) {
 		l.do(protocol.CmdExample, "3")
 		l.make("off Random timers", "crash S1", "wait 1s")
 		term := l.run.World().Member(2).Term
-		l.checkSays("Wait 1 s", fmt.Sprintf("S2 and S3 have not won yet, and the term has reached %d.", term), "split the votes again")
+		l.checkSays("Wait 1 s", fmt.Sprintf("S2 and S3 have not won yet, and the term has reached %d.", term), "splitting the vote")
 	})
 }
 
@@ -158,9 +158,9 @@ func TestEndlessElectionsHaveAReason(t *testing.T) {
 		for moves, reason := range map[string]string{
 			"disk S2 slow 500; disk S3 slow 500; crash S1": "Because saving a vote takes 500ms, winning takes about 1.01s",
 			"link latency 400ms; crash S1":                 "Because a round trip takes 800ms",
-			"link drop 90%; crash S1; wait 3s":             "The network loses",
-			"off Random timers; crash S1":                  "they time out together",
-			"crash S1 S2":                                  "S3 is not heard by anybody",
+			"link drop 90%; crash S1; wait 3s":             "The network is dropping",
+			"off Random timers; crash S1":                  "keep timing out together",
+			"crash S1 S2":                                  "S3 can’t get through to anyone",
 		} {
 			l.do(protocol.CmdExample, "3")
 			l.make(strings.Split(moves, "; ")...)
@@ -185,7 +185,7 @@ func TestStoryOmitsWhatChangesNothing(t *testing.T) {
 		l.do(protocol.CmdExample, "3")
 		l.make("on etcd", "disk S1 slow 500", "Ann type put lunch pizza")
 		l.checkSays("sends no heartbeats", "wins term 2", "commits", "S1 learns of term 2")
-		l.checkOmits("says no")
+		l.checkOmits("won’t vote")
 		l.checkOmits("PreVote")
 		if notes := l.Story[len(l.Story)-1].Notes; len(notes) > 5 {
 			l.Errorf("the story has %d sentences:\n%s", len(notes), l.transcript())
@@ -213,7 +213,7 @@ func TestRepetitionsAreFolded(t *testing.T) {
 func TestInheritedWriteIsCommitted(t *testing.T) {
 	withLab(t, func(l *lab) {
 		l.openAt(2900, "at 1s client Ann@S1 put lunch pizza", "at 1.015s partition S1 > S2 S3", "at 1.03s crash S1")
-		l.checkSays("S1 says OK", "wins term 2", "commits an entry of its own term, and pizza with it")
+		l.checkSays("S1 acknowledges", "wins term 2", "commits an entry from its own term, which also commits pizza")
 	})
 }
 
@@ -228,7 +228,7 @@ func TestStoryQuotesNoSyntaxOrGoErrors(t *testing.T) {
 		l.checkSays("S2 gets an error from its disk, so it stops.")
 
 		l.openAt(2900, "at 1.2s crash S2 S3", "at 1.3s members add S4")
-		l.checkSays("The change of members waits for a majority")
+		l.checkSays("The membership change is waiting for a majority")
 		l.checkOmits("Members add")
 	})
 }
@@ -274,15 +274,15 @@ func TestDecisionsNameTheirValues(t *testing.T) {
 	withLab(t, func(l *lab) {
 		l.make("Ann type put a 1; del a; put a 9")
 		for compare, want := range map[string]string{
-			`version("a") = "1"`:  "holds: the version of a is 1.",
+			`version("a") = "1"`:  "succeeds: the version of a is 1.",
 			`version("a") = "2"`:  "fails, so nothing is written: the version of a is 1, not 2.",
-			`version("a") != "2"`: "holds: the version of a is 1, not 2.",
+			`version("a") != "2"`: "succeeds: the version of a is 1, not 2.",
 			`version("a") != "1"`: "fails, so nothing is written: the version of a is 1.",
-			`mod("a") > "2"`:      "holds: the mod revision of a is 4, which is greater than 2.",
+			`mod("a") > "2"`:      "succeeds: the mod revision of a is 4, which is greater than 2.",
 			`create("a") < "2"`:   "fails, so nothing is written: the create revision of a is 4, not less than 2.",
-			`create("b") = "0"`:   "holds: b does not exist, so its create revision is 0.",
-			`value("b") = "1"`:    "fails, so nothing is written: b does not exist, so it has no value to compare.",
-			`value("a") > "10"`:   "holds: the value of a is 9, which is greater than 10 (values are compared byte by byte).",
+			`create("b") = "0"`:   "succeeds: b doesn’t exist, so its create revision is 0.",
+			`value("b") = "1"`:    "fails, so nothing is written: b doesn’t exist, so it has no value to compare.",
+			`value("a") > "10"`:   "succeeds: the value of a is 9, which is greater than 10 (values are compared byte by byte).",
 		} {
 			// Only the first of these goes through the log.
 			for _, branch := range []string{"put c 1", "get c"} {
@@ -294,10 +294,10 @@ func TestDecisionsNameTheirValues(t *testing.T) {
 		}
 
 		l.make("Ann type put k v --lease=$(lease grant 60 | cut -d' ' -f2)", "Ann type put k w --ignore-lease")
-		l.checkSays("The key k now belongs to lease")
-		l.checkOmits("leaves")
+		l.checkSays("The key k is now attached to lease")
+		l.checkOmits("detached")
 		l.make("Ann type put k x")
-		l.checkSays("the key k leaves lease")
+		l.checkSays("the key k is detached from lease")
 	})
 }
 
@@ -315,8 +315,8 @@ func TestSentencesAreNotMergedAheadOfTheirCause(t *testing.T) {
 	withLab(t, func(l *lab) {
 		l.do(protocol.CmdOpen, "castaway 1\nmembers 4\nat 0s timeout S1\nat 1s partition S1 S2 | S3 S4\nrun 4s\n")
 		l.goTo(int64(4 * unit.Second))
-		l.checkSays("S3 and S4 hear no leader", "S1 gives up its crown")
-		l.checkOmits("S2, S3 and S4 hear no leader")
+		l.checkSays("S3 and S4 time out", "S1 steps down")
+		l.checkOmits("S2, S3 and S4 time out")
 	})
 }
 
@@ -332,7 +332,7 @@ func TestUsersTextAppearsAsTyped(t *testing.T) {
 
 		for _, text := range []string{"👩\u200d💻", "می\u200cروم", `C:\temp`} {
 			got := shown(text)
-			if !strings.Contains(got, "has read "+text+" = "+text) {
+			if !strings.Contains(got, "Ann read "+text+" = "+text) {
 				l.Errorf("%s is missing from %s", text, got)
 			}
 			if strings.Contains(strings.ReplaceAll(got, text, ""), `\`) {
@@ -374,14 +374,14 @@ func TestViolationBeforeTheVisit(t *testing.T) {
 func TestFlapIsExplained(t *testing.T) {
 	withLab(t, func(l *lab) {
 		l.make("flap 100ms S1 | S2 S3 S4 S5")
-		l.checkSays("Each outage lasts 100ms, and the election timeout is 150ms to 300ms.", "has 1 of 5 on its side")
+		l.checkSays("Each outage lasts 100ms, and the election timeout is 150ms to 300ms.", "has 1 of 5 voters on its side")
 	})
 }
 
 func TestRevisionsAreNamed(t *testing.T) {
 	withLab(t, func(l *lab) {
 		l.make("Ann type del a", "Ann type put a 1", "Ann type put a 1", "Ann type del a")
-		l.checkSays("the revision stays 1", "makes revision 2", "makes revision 3", "makes revision 4")
+		l.checkSays("stays at revision 1", "now at revision 2", "now at revision 3", "now at revision 4")
 	})
 }
 
@@ -393,10 +393,10 @@ func TestReturningFollower(t *testing.T) {
 			l.must(commandOf("isolate S2"))
 			l.goTo(2500*int64(unit.Millisecond) + int64(offset)*int64(4*unit.Millisecond))
 			l.make("heal", "wait 1s")
-			l.checkOmits("gives up its crown")
+			l.checkOmits("steps down")
 
 			l.make("off pre-vote")
-			l.checkSays("S1 learns of term", "gives up its crown")
+			l.checkSays("S1 learns of term", "steps down")
 		}
 	})
 }
@@ -406,7 +406,7 @@ func TestResponsesOutliveTheStateOfTheirMember(t *testing.T) {
 	const read = "at 1s client Ann@S1 get lunch --consistency=s"
 	withLab(t, func(l *lab) {
 		l.openAt(1020, read, "at 1.007s crash S1")
-		l.checkSays("The response of S1 was already on its way.", "S1 tells Ann")
+		l.checkSays("S1’s response was already on its way.", "S1 tells Ann")
 		l.openAt(1020, read, "at 1.007s crash S2")
 		l.checkOmits("on its way")
 
@@ -420,7 +420,7 @@ func TestRestartDoesNotCommitAgain(t *testing.T) {
 		l.do(protocol.CmdExample, "1")
 		l.make("Ann type put lunch pizza", "crash S1", "restart S1", "wait 1s")
 		l.checkSays("wins term 2")
-		l.checkOmits("pizza with it")
+		l.checkOmits("also commits pizza")
 	})
 }
 
@@ -442,7 +442,7 @@ func TestClientQueuesBehindItself(t *testing.T) {
 func TestStoppingACommandIsNoFailure(t *testing.T) {
 	withLab(t, func(l *lab) {
 		l.make("crash S2 S3 S4", "Ann type put a 1", "Ann stop 0")
-		l.checkSays("Ann stops waiting for S1, and can’t know")
+		l.checkSays("Ann stops waiting for S1 and can’t tell")
 
 		l.do(protocol.CmdExample, "3")
 		l.make("Ann type lock oven --ttl 3", "pause S1", "wait 1s", "Ann stop 1")
@@ -460,18 +460,18 @@ func TestStoppingACommandIsNoFailure(t *testing.T) {
 func TestHealthChecksDoNotHideOtherRequests(t *testing.T) {
 	withLab(t, func(l *lab) {
 		l.make("Ann type endpoint health --cluster; lease grant 3")
-		l.checkSays("count as healthy", "Ann gets a lease of 3 s.")
+		l.checkSays("count as healthy", "Ann gets a lease with a TTL of 3 s.")
 	})
 }
 
 func TestHeadlineOfALeaderThatIsCutOff(t *testing.T) {
 	withLab(t, func(l *lab) {
 		l.must(commandOf("isolate S1"))
-		l.checkSays("= S1 leads, but has no quorum behind it.")
+		l.checkSays("= S1 leads but can’t reach a quorum.")
 
 		l.do(protocol.CmdExample, "5")
 		l.must(commandOf("isolate S2"))
-		l.checkOmits("no quorum")
+		l.checkOmits("can’t reach a quorum")
 	})
 }
 

@@ -17,25 +17,25 @@ import (
 // evidence has, for each question, what the story must say in this order to support the answer. The expectations in
 // the question's file check the run itself.
 var evidence = map[string][]string{
-	"failover":     {"OK", "hears no leader, and wins term 2", "| pizza"},
+	"failover":     {"OK", "times out and wins term 2", "| pizza"},
 	"split-vote":   {"ask for votes in term 2", "voted for S2 in term 2", "wins term 3"},
-	"refused-vote": {"S3 asks for votes", "say no to S3: their logs are longer", "wins term"},
-	"split-brain":  {"keeps its crown", "wins term 2", "Only 2 of 5", "S3 says OK", "gives up its crown"},
-	"returning":    {"each new attempt raises the term", "gives up its crown"},
-	"odd":          {"3 of 4 have pizza", "2 of 4 on its side: no quorum", "Ann gives up waiting"},
+	"refused-vote": {"S3 asks for votes", "won’t vote for S3: their own logs are longer", "wins term"},
+	"split-brain":  {"doesn’t step down", "wins term 2", "Only 2 of 5", "S3 acknowledges", "and steps down"},
+	"returning":    {"each new attempt raises the term", "and steps down"},
+	"odd":          {"pizza as soon as 3 of 4 have it", "2 of 4 voters on its side. That’s not a quorum", "Ann gives up waiting"},
 	"forward":      {"Ann writes pizza (21 ms)", "Bob writes tacos (31 ms)", "S3 forwards"},
-	"mid-write":    {"can’t know whether pizza takes effect", "wins term 2", "| pizza"},
-	"stale-data":   {"3 of 5 have sushi", "| pizza", "a stale read", "Bob gives up waiting"},
-	"no-quorum":    {"| pizza", "no quorum", "Ann gives up waiting", "Bob gives up waiting"},
-	"slow-fsync":   {"Ann writes pizza (21 ms)", "Ann writes sushi (222 ms)", "202 ms for S2’s fsync"},
+	"mid-write":    {"can’t tell whether pizza will take effect", "wins term 2", "| pizza"},
+	"stale-data":   {"sushi as soon as 3 of 5 have it", "| pizza", "a stale read", "Bob gives up waiting"},
+	"no-quorum":    {"| pizza", "not a quorum", "Ann gives up waiting", "Bob gives up waiting"},
+	"slow-fsync":   {"Ann writes pizza (21 ms)", "Ann writes sushi (222 ms)", "202 ms waiting for S2’s fsync"},
 	"snapshot":     {"Restart S5", "snapshot"},
 	"revisions":    {`"Revision" : 5`, `"CreateRevision" : 3`, `"ModRevision" : 4`, `"Version" : 2`},
 	"compacted":    {"compacted revision 4", "| fast", "required revision has been compacted"},
 	"watch":        {"| pizza", "| sushi", "| tacos", "Wake Bob up"},
-	"lease":        {"lease of 10 s", "Wait 7 s", "wait 5 s", "so it extends them", "| pizza"},
+	"lease":        {"TTL of 10 s", "Wait 7 s", "wait 5 s", "extends all leases", "| pizza"},
 	"race":         {"SUCCESS", "FAILURE", "the mod revision of lunch is 3, not 2"},
 	"create":       {"SUCCESS", "FAILURE"},
-	"timed-out":    {"deadline exceeded", "S1 says OK", "can’t know whether pizza takes effect", "| pizza"},
+	"timed-out":    {"deadline exceeded", "S1 acknowledges", "can’t tell whether pizza will take effect", "| pizza"},
 	"lost-lock":    {"Ann holds the lock", "Ann’s lease expires", "Bob holds the lock", "doesn’t know it"},
 }
 
@@ -188,6 +188,6 @@ func TestAnswerGoesWithItsMoves(t *testing.T) {
 		l.play(1000)
 		l.make("on etcd")
 		l.checkSays("follows S1 in term 1", "Answer:")
-		l.checkOmits("gives up its crown")
+		l.checkOmits("and steps down")
 	})
 }

@@ -26,7 +26,7 @@ func TestBadInputLeavesTheRun(t *testing.T) {
 			"nothing to redo":   {Kind: protocol.CmdRedo},
 			"S9":                commandOf("crash S9"),
 			"control character": commandOf("heal\nseed 4"),
-			"no move":           commandOf("Ann shout a"),
+			"is not an action":  commandOf("Ann shout a"),
 			"64 KiB":            commandOf("Ann type " + strings.Repeat("x", 1<<17)),
 		} {
 			if p := l.try(c).Problem; p == nil || !strings.Contains(p.Text, problem) {
@@ -83,7 +83,7 @@ func TestMovesInThePast(t *testing.T) {
 		l.goTo(l.Story[1].Time - 1)
 		before := l.Hash + l.transcript()
 		l.make("Ann type put a $x")
-		if got := l.transcript(); strings.Contains(got, "Crash") || !strings.Contains(got, "watch gets a = 1") {
+		if got := l.transcript(); strings.Contains(got, "Crash") || !strings.Contains(got, "watch receives a = 1") {
 			l.Errorf("the shell is not as it was:\n%s", got)
 		}
 		l.do(protocol.CmdUndo, "")

@@ -93,7 +93,7 @@ func (s *Session) share(sc *scenario.Scenario) error {
 	text := l.String()
 	if len(text) > link.MaxText {
 		return fmt.Errorf("the link would be too long: it has %d characters, and browsers accept %d. "+
-			"Share the text of the scenario instead", len(text), link.MaxText)
+			"Share the scenario's text instead", len(text), link.MaxText)
 	}
 	s.result.Link = text
 	return nil

@@ -249,7 +249,7 @@ func TestTitlesAreSentences(t *testing.T) {
 		for _, move := range []string{"disk S2 slow 20", "disk S3 slow 20", "disk S4 slow 1"} {
 			l.must(commandOf(move))
 		}
-		l.checkSays("Slow the disks of S2 and S3 down 20 times, restore the speed of the disk of S4")
+		l.checkSays("Make the disks of S2 and S3 20 times slower, restore the speed of the disk of S4")
 
 		// Moves at the same time share a title, in which the name of a member keeps its capital.
 		l.do(protocol.CmdOpen, "castaway 1\nat 1s pause S2\nat 2s crash S1\nat 2s resume S2\nrun 3s\n")

@@ -45,11 +45,11 @@ func TestLanes(t *testing.T) {
 		}
 
 		l.make("Bob type watch a", "Ann type put a 1", "Ann type get a")
-		check("Ann has read at 2[]", "Bob watch of a continues with revision 3[]")
+		check("Ann has read at 2[]", "Bob watch on a continues with revision 3[]")
 		l.make("pause client Bob 60m", "Ann type put a 2; put b 1; del a")
-		check("Bob watch of a continues with revision 3, with 2 changes to come[3 5]")
+		check("Bob watch on a continues with revision 3, with 2 changes to come[3 5]")
 		l.make("Ann type compact 4", "Ann type get a --rev=3")
-		check("Ann can’t read at 3[]", "Bob watch of a would fail if it had to resume at 3[]")
+		check("Ann can’t read at 3[]", "Bob watch on a would fail if it had to resume at 3[]")
 
 		// The reads and the watch with which a lock waits for its turn are not the visitor's.
 		l.do(protocol.CmdExample, "5")

@@ -36,7 +36,7 @@ func help(_ context.Context, p *Process) int {
   id=$(etcdctl lease grant 60 | cut -d' ' -f2)
   etcdctl put session open --lease=$id
 
-A command that waits, such as watch or lock, continues as a job while you type the next one.
+A command that blocks, such as watch or lock, keeps running as a job while you type the next one.
 
 Shell: variables, export, alias, $(…), $((…)), pipes, <<EOF, <<<, ; && || &, if, for, while
 Tools: echo, printf, read, sleep, seq, test, env, sh -c, jobs, kill, wait

@@ -173,7 +173,7 @@ type pattern struct {
 
 func (p *Process) compile(text string) (pattern, error) {
 	if len(text) > maxPatternBytes {
-		return pattern{}, fmt.Errorf("the pattern has more than %d bytes", maxPatternBytes)
+		return pattern{}, fmt.Errorf("the pattern is longer than %d bytes", maxPatternBytes)
 	}
 
 	tree, err := syntax.Parse(text, syntax.Perl)

@@ -67,7 +67,7 @@ func (p *Process) IsInLoop() bool { return p.loops > 0 }
 // go on with an empty text in place of its result, the command line ends.
 func (p *Process) Unsupported() {
 	if p.inSubstitution || slices.Contains(stateCommands, p.name) {
-		p.task.refuse("stopped, because the result of %s is missing", p.name)
+		p.task.refuse("stopped because the result of %s is missing", p.name)
 	}
 }
 

@@ -357,7 +357,7 @@ func notFound(ctx context.Context, p *Process) int {
 	note := Note{Text: "this terminal has etcdctl and a few tools; type help for a list"}
 	names := append([]string{"etcdctl"}, p.task.session.config.Subcommands...)
 	if p.name == "etcd" || p.name == "goreman" || p.name == "systemctl" {
-		note.Text = "there is no server to start here: continue with etcdctl"
+		note.Text = "you don't need to start a server here: go straight to etcdctl"
 	} else if near := words.Nearest(p.name, names); near != "" && !slices.Contains(otherPrograms, p.name) {
 		note = Note{Text: "did you mean " + near + "?", Suggestion: words.ShellJoin(append([]string{near}, p.Args...))}
 	}

@@ -88,7 +88,7 @@ func (s *Session) Input(text string) {
 	}
 	if bytes > maxQueuedBytes || len(s.queue)+strings.Count(text, "\n") > maxQueuedLines {
 		s.config.Emit(Event{Kind: Stderr, Text: fmt.Sprintf(
-			"shell: the input is ignored, because it has more than %d lines or %d MiB",
+			"shell: the input was ignored because it has more than %d lines or %d MiB",
 			maxQueuedLines, maxQueuedBytes>>20)})
 		return
 	}
@@ -324,7 +324,7 @@ func parse(text string) ([]*syntax.Stmt, error) {
 // placeholder matches what tutorials write for a word that the reader has to fill in, such as <lease-id>.
 var placeholder = regexp.MustCompile(`<[^\s<>(][^\n<>]{0,40}>`)
 
-var errTooDeep = errors.New("the command is nested too deeply, or has too many parts")
+var errTooDeep = errors.New("the command is nested too deeply or has too many parts")
 
 // shallowReader fails if it is called from a deep stack. The parser has no limit on its recursion, and a stack
 // overflow can't be recovered from.

@@ -92,7 +92,7 @@ func (t *task) end(ctx context.Context, status int) {
 		t.emit(Event{Kind: Stderr, Text: "shell: " + refused.Error()})
 		// With an empty variable, a line such as del "$prefix" --prefix would delete every key.
 		if t.job == 0 && !isIndependent(t.text) && s.dropPaste(t.paste) {
-			const text = "shell: the rest of the paste is ignored, because it may depend on this command"
+			const text = "shell: the rest of the paste was ignored because it may depend on this command"
 			t.emit(Event{Kind: Stderr, Text: text})
 		}
 	}

@@ -44,7 +44,7 @@ var systemVariables = strings.Fields(`$ 0 # - _ BASHPID BASH_VERSION EPOCHREALTI
 func (r *runner) expandVariable(name string) string {
 	value := r.variable(name).value
 	if value == "" && slices.Contains(systemVariables, name) {
-		r.task.refuse("this terminal has no $%s; write a value in its place", name)
+		r.task.refuse("this terminal has no $%s; replace it with a value", name)
 	}
 	return value
 }
@@ -63,7 +63,7 @@ func (r *runner) set(name, value string, export bool) {
 	}
 
 	if bytes > maxVariableBytes || (!exists && len(r.vars) >= maxVariables) {
-		r.task.refuse("there can be at most %d variables, with %d MiB in all", maxVariables, maxVariableBytes>>20)
+		r.task.refuse("there can be at most %d variables, totaling %d MiB", maxVariables, maxVariableBytes>>20)
 		return
 	}
 	r.vars[name] = variable{value, export || r.vars[name].exported}

@@ -69,7 +69,7 @@ func (t *terminal) submitChange(w *raftsim.World, r changeRequest) (raft.ID, err
 	case w.Now() >= r.deadline:
 		reason := raft.Name(r.endpoint) + " can’t reach a leader with a quorum, so nothing has changed"
 		if r.endpoint == w.Leader() {
-			reason = raft.Name(r.endpoint) + " leads, but has no quorum, so nothing has changed"
+			reason = raft.Name(r.endpoint) + " is the leader but has no quorum, so nothing has changed"
 		}
 		return 0, &reconfig.Refusal{Err: context.DeadlineExceeded, Reason: reason}
 	case !canReachLeader:

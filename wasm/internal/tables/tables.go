@@ -113,7 +113,7 @@ func memberOf(s *logtable.Solution, member int) Member {
 
 func runHistory(s *logtable.Solution) (*Run, error) {
 	if s.Reason != nil {
-		return nil, errors.New("these logs can’t occur, so they have no history")
+		return nil, errors.New("these logs are impossible, so no history leads to them")
 	}
 	performed, err := enact.History(s)
 	if err != nil {
@@ -127,7 +127,7 @@ func runHistory(s *logtable.Solution) (*Run, error) {
 
 func runFuture(s *logtable.Solution, member int, entry *logtable.Cell) (*Run, error) {
 	if s.Futures[member] == nil {
-		return nil, errors.New("that member can’t win with these logs")
+		return nil, errors.New("that member can’t win an election with these logs")
 	}
 	performed, err := enact.Future(s, member)
 	if err != nil {

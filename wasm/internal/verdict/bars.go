@@ -111,10 +111,10 @@ func formatConflict(rule linearize.Rule, bars []protocol.Bar) string {
 		return fmt.Sprintf("%s saw revision %d before %s sent the write that created it.",
 			other.Client, revision, blamed.Client)
 	case rule == linearize.RuleRealTime:
-		return fmt.Sprintf("%s asked after %s had seen revision %d, but got the older revision %d.",
+		return fmt.Sprintf("%s asked after %s had seen revision %d but got the older revision %d.",
 			blamed.Client, other.Client, other.Revision, revision)
 	case rule == linearize.RuleOneWriter:
-		return fmt.Sprintf("Two writes were both told that they created revision %d.", revision)
+		return fmt.Sprintf("Two different writes both claim to have created revision %d.", revision)
 	case rule == linearize.RuleEveryRevision:
 		return fmt.Sprintf("%s saw revision %d, but the run's writes can't account for all revisions up to it.",
 			blamed.Client, revision)

@@ -11,7 +11,7 @@ import (
 func TestBars(t *testing.T) {
 	for bug, want := range map[string]string{
 		"local-leader-read": "[{A 2 3 4 3 write x = new OK false false false} {B 1 5 6 2 read x old true false false}] " +
-			"[B asked after A had seen revision 3, but got the older revision 2.]",
+			"[B asked after A had seen revision 3 but got the older revision 2.]",
 		// The checker names only the read.
 		"retry-without-session": "[{A 1 1 6 4 write x0 = A.1 OK false false false} " +
 			"{B 1 2 3 2 read x0 A.1 true false false}] " +

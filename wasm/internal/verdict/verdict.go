@@ -162,7 +162,7 @@ func explainSafetyViolation(w *raftsim.World) *protocol.Cause {
 		c.Members = append(c.Members, int(id))
 	}
 	if x.Excuse != "" {
-		excuse := "this is excused, because no replicated system survives it: " + x.Excuse
+		excuse := "this is excused because no replicated system could survive it: " + x.Excuse
 		c.Text = append(c.Text, display.Sentence(w, excuse))
 	}
 	return c

@@ -253,7 +253,7 @@ func statusOf(op *record.Op) (string, raftplay.Tone) {
 	case op.Outcome == linearize.Refused:
 		return "got an error", raftplay.ToneNo
 	case isTxn && !txn.Succeeded:
-		return "was told no", raftplay.ToneVote
+		return "got FAILURE", raftplay.ToneVote
 	case op.Stale:
 		return "saw old data", raftplay.ToneVote
 	case isRead && hasShortValue:
@@ -261,5 +261,5 @@ func statusOf(op *record.Op) (string, raftplay.Tone) {
 	case isRead:
 		return "found " + english.Count(int(read.Count), "key"), raftplay.ToneYes
 	}
-	return "was told OK", raftplay.ToneYes
+	return "got an OK", raftplay.ToneYes
 }

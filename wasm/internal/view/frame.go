@@ -109,7 +109,7 @@ func describeConflict(r *visit.Run, f *protocol.Frame) {
 
 	var notes []raftplay.Note
 	for _, b := range harm.Bars {
-		text := fmt.Sprintf("%s sends “%s” to S%d, and gets “%s”.", b.Client, b.Request, b.Member, b.Response)
+		text := fmt.Sprintf("%s sends “%s” to S%d and gets “%s”.", b.Client, b.Request, b.Member, b.Response)
 		notes = append(notes, raftplay.Note{Text: text})
 	}
 	if len(harm.Text) > 0 {

@@ -38,7 +38,7 @@ func headlineOf(r *visit.Run, f *protocol.Frame, outcome string) raftplay.Note {
 
 	for _, c := range f.Cards {
 		if believesItHoldsLock(&c) && r.Recorder().LostLock(c.Name) {
-			return raftplay.Note{Text: c.Name + " has lost the lock, and doesn’t know it."}
+			return raftplay.Note{Text: c.Name + " has lost the lock but doesn’t know it."}
 		}
 	}
 	return raftplay.Note{Text: cmp.Or(describeLeaders(w), outcome, describeValues(w, f))}
@@ -72,9 +72,9 @@ func describeHarm(w *raftsim.World, harm *protocol.Cause) string {
 	}
 	if i := slices.IndexFunc(harm.Bars, func(b protocol.Bar) bool { return b.Blamed }); i >= 0 {
 		blamed := harm.Bars[i]
-		return fmt.Sprintf("No order of the requests explains that %s got “%s”.", blamed.Client, blamed.Response)
+		return fmt.Sprintf("No order of the requests explains why %s got “%s”.", blamed.Client, blamed.Response)
 	}
-	return "The guarantee " + english.SplitName(harm.Property) + " is violated."
+	return "The " + english.SplitName(harm.Property) + " guarantee is violated."
 }
 
 // largestGroup returns the largest number of running voters that exchange messages with one of them, including that
@@ -113,11 +113,11 @@ func describeLeaders(w *raftsim.World) string {
 	case leaders == 2 && isHarmless && w.Inspector().HasWorkingLeader():
 		return "Two leaders, but only " + raft.Name(w.Leader()) + " can commit."
 	case leaders > 1:
-		return fmt.Sprint(leaders, " members believe that they lead.")
+		return fmt.Sprint(leaders, " members think they’re the leader.")
 	case !canElect:
 		return fmt.Sprintf("No quorum: only %d of %d members can work together.", groupSize, len(voters))
 	case w.Leader() == 0:
-		return "Nobody leads, so nothing can be written."
+		return "There’s no leader, so nothing can be written."
 	}
 	return ""
 }
@@ -144,13 +144,13 @@ func describeValues(w *raftsim.World, f *protocol.Frame) string {
 	isStored := !pairs[leader].IsMissing
 	switch isMoving := f.Beat.Kind == protocol.BeatMove || f.Beat.Kind == protocol.BeatRealTime; {
 	case isMoving && w.Config().Bug == "" && !w.Inspector().HasWorkingLeader():
-		return leader + " leads, but has no quorum behind it."
+		return leader + " leads but can’t reach a quorum."
 	case isMoving:
 		return leader + " leads."
 	case len(differing) > 0:
 		return fmt.Sprintf("%s has %s, unlike %s.", leader, value, english.List(differing))
 	case len(f.Cluster.Sides)+len(f.Cluster.Blocked) > 0:
-		return leader + " leads, although not all members reach each other."
+		return leader + " leads, but some members can’t reach each other."
 	case isStored && len(down) > 0:
 		return "All running members have " + value + "."
 	case isStored:
@@ -174,13 +174,13 @@ func haltOf(r *visit.Run, v *protocol.Verdict) string {
 	case w.Now() >= r.Limit():
 		return "This run can’t go on."
 	case r.IsBusy() && v.Harm != nil:
-		return "Paused, because a client has come to harm."
+		return "Paused because a guarantee to clients was violated."
 	case r.IsBusy() && v.Cause != nil:
 		return "Paused at the violation."
 	case r.IsBusy() && !r.HasMoves() && w.Now() >= r.Settings().Length():
 		return "The scenario ends here."
 	case !r.IsBusy() && r.IsOwn() && w.Config().Options.CheckQuorum && state.Leaders(w) > 1:
-		return "Paused at two leaders, because CheckQuorum will soon end that."
+		return "Paused to show two leaders before CheckQuorum makes one step down."
 	}
 	return ""
 }

@@ -60,7 +60,7 @@ func formatLogRange(v *raftsim.MemberView) string {
 	if v.Last.Index < v.First || v.Last.Index == 0 {
 		return fmt.Sprintf("no entries after index %d", v.Snapshot)
 	}
-	return fmt.Sprintf("entries %d to %d, the last of term %d", v.First, v.Last.Index, v.Last.Term)
+	return fmt.Sprintf("entries %d to %d, ending in term %d", v.First, v.Last.Index, v.Last.Term)
 }
 
 // memberOrNone returns the name of member id, such as "S1", or "none" if id is 0.
@@ -93,7 +93,7 @@ func extraFields(v *raftsim.MemberView) (f fieldList) {
 		f.add("pending reads", v.Reads)
 	}
 	if v.TransferTo != 0 {
-		f.add("transfers leadership to", raft.Name(v.TransferTo))
+		f.add("transferring leadership to", raft.Name(v.TransferTo))
 	}
 	if v.Lost != (raft.Position{}) {
 		f.add("lost", display.FormatLostLog(v.Lost))

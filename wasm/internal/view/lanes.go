@@ -72,7 +72,7 @@ func readLane(op *record.Op) (protocol.Lane, bool) {
 // that change a watched key.
 func watchLane(v *raftsim.WatcherView, member memberStore) protocol.Lane {
 	lane := protocol.Lane{Client: raftplay.DisplayName(v.Name), Revision: int64(v.Next), IsWatch: true}
-	watch := "watch of " + raftplay.NameSpan(v.Span)
+	watch := "watch on " + raftplay.NameSpan(v.Span)
 
 	store := member.world.Store(member.id)
 	if v.Next < store.Compacted() {

@@ -92,7 +92,7 @@ func raftMessageFields(x *raftsim.MessageView) fieldList {
 	case *raft.AppendEntries:
 		f.add("leaderId", raft.Name(x.From))
 		f.addPosition("prev", m.Prev)
-		f.add("entries", cmp.Or(formatFirst(m.Entries, formatEntry), "none: a heartbeat"))
+		f.add("entries", cmp.Or(formatFirst(m.Entries, formatEntry), "none (heartbeat)"))
 		f.add("leaderCommit", m.Commit)
 		f.add("round", m.Round)
 	case *raft.AppendEntriesReply:

@@ -165,7 +165,7 @@ func joinClauses(clauses []clause) string {
 
 	second := &clauses[1]
 	if slices.Equal(clauses[0].subjects, second.subjects) {
-		return fmt.Sprintf("%s, and %s.", first, second.predicate())
+		return fmt.Sprintf("%s and %s.", first, second.predicate())
 	}
 	return fmt.Sprintf("%s. %s %s.", first, english.List(second.subjects), second.predicate())
 }
@@ -181,7 +181,7 @@ func describeFlight(w *raftsim.World, v *raftsim.MessageView, to string) activit
 		if m.Granted {
 			return does("tell", "%s that it could win", to)
 		}
-		return does("say", "no to %s", to)
+		return does("turn", "%s down", to)
 	case *raft.RequestVote:
 		return does("ask", "for votes")
 	case *raft.RequestVoteReply:
@@ -201,7 +201,7 @@ func describeFlight(w *raftsim.World, v *raftsim.MessageView, to string) activit
 		return does("forward", "a write to %s", to)
 	case *raft.ReadIndex:
 		if m.Query != "" {
-			return does("forward", "a request about a lease to %s", to)
+			return does("forward", "a lease request to %s", to)
 		}
 		return does("ask", "%s what is committed", to)
 	case *raft.ReadIndexReply:
@@ -235,9 +235,9 @@ func describeAppend(w *raftsim.World, v *raftsim.MessageView, m *raft.AppendEntr
 	case len(m.Entries) > 0:
 		return does("send", "%s", nameEntries(m.Entries[0].Index, m.Entries[len(m.Entries)-1].Index))
 	case w.Member(v.From).Reads > 0:
-		return activity{"asks whether it still leads", "ask whether they still lead"}
+		return activity{"asks whether it’s still the leader", "ask whether they’re still leaders"}
 	case announcesCommit(w, v):
-		return does("say", "that #%d is committed", min(m.Commit, m.Prev.Index))
+		return does("announce", "that #%d is committed", min(m.Commit, m.Prev.Index))
 	}
 	return does("send", "a heartbeat")
 }
@@ -266,13 +266,13 @@ func describeAppendReply(w *raftsim.World, v *raftsim.MessageView, m *raft.Appen
 	to := raft.Name(v.To)
 	switch {
 	case m.Term > receiver.Term:
-		return does("tell", "%s that it is term %d", to, m.Term)
+		return does("tell", "%s about term %d", to, m.Term)
 	case !m.Success && receiver.Role != raft.Leader:
-		return does("say", "no to %s", to)
+		return does("turn", "%s down", to)
 	case !m.Success:
 		return does("tell", "%s that the logs differ", to)
 	case m.Match == m.Prev && receiver.Reads > 0: // it replies to a heartbeat, which a read is waiting for
-		return does("confirm", "that %s leads", to)
+		return does("confirm", "%s’s leadership", to)
 	}
 	return does("confirm", "entry #%d", m.Match)
 }
@@ -289,8 +289,8 @@ func describeSave(w *raftsim.World, id raft.ID) activity {
 		return does("save", "%s", nameEntries(v.Durable+1, v.Last.Index))
 	case v.Role == raft.Candidate:
 		return activity{
-			fmt.Sprintf("starts term %d, and saves its own vote", v.Term),
-			fmt.Sprintf("start term %d, and save their own votes", v.Term),
+			fmt.Sprintf("starts term %d and saves its own vote", v.Term),
+			fmt.Sprintf("start term %d and save their own votes", v.Term),
 		}
 	case v.Vote != 0 && isCandidateIn(w, v.Vote, v.Term): // a member that restarts syncs too, and has an old vote
 		return does("save", "a vote for %s", raft.Name(v.Vote))

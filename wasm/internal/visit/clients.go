@@ -205,7 +205,7 @@ func (h host) Send(a action.Action) (unit.Time, error) {
 	l := h.scenario.ActionAt(s.At, a).WithComment(scenario.ShellComment)
 	isTooLarge := len(h.issued) == maxRequests || h.sentBytes+len(l.Args()) > maxSentBytes
 	if isTooLarge || s.At > unit.MaxDuration {
-		return 0, fmt.Errorf("%w: this run is too large for more requests: undo a move, or start over",
+		return 0, fmt.Errorf("%w: this run is too large for more requests: undo an action or start over",
 			ctl.ErrUnlikeEtcd)
 	}
 	// The run's text must reproduce the run, so refuse a request that could not be parsed again.

@@ -158,9 +158,9 @@ func (r *Run) describeDelay(x *request, count int) string {
 	}
 	cause := delay.longest.cause
 	if cause == networkCause && delay.count > 1 {
-		cause += fmt.Sprintf(": %d messages, one after another", delay.count)
+		cause += fmt.Sprintf(" (%d messages in a row)", delay.count)
 	}
-	return fmt.Sprintf("%s took %s, and waited %s for %s.",
+	return fmt.Sprintf("%s took %s, including %s waiting for %s.",
 		subject, formatDuration(x.duration()), formatDuration(delay.total), cause)
 }
 

@@ -34,11 +34,11 @@ func (r *Run) Move(m protocol.Move) (unit.Time, error) {
 	at := r.moveTime()
 	switch {
 	case at >= r.Limit():
-		return 0, errors.New("this run has ended: undo a move, or start over")
+		return 0, errors.New("this run has ended: undo an action or start over")
 	case len(r.steps) > maxMoves && r.HasMoves() && !r.isCrowded:
-		return 0, fmt.Errorf("this run already has %d moves: undo one, or start over", maxMoves)
+		return 0, fmt.Errorf("this run already has %d actions: undo one or start over", maxMoves)
 	case len(m.Text) > scenario.MaxInputBytes:
-		return 0, fmt.Errorf("a command has at most %d KiB", scenario.MaxInputBytes>>10)
+		return 0, fmt.Errorf("the command is too long: the limit is %d KiB", scenario.MaxInputBytes>>10)
 	}
 
 	s := r.Script().until(r.world.Now())
@@ -70,7 +70,7 @@ func (r *Run) withInput(s Script, at unit.Time, m protocol.Move) (Script, error)
 	l, ok := scenario.InputAt(at, scenario.Input{Kind: string(m.Kind), Client: m.Client, Text: m.Text})
 	switch {
 	case !ok:
-		return s, fmt.Errorf("%.40q is no move", l.String())
+		return s, fmt.Errorf("%.40q is not an action", l.String())
 	case m.Kind != protocol.MoveWait && !slices.Contains(r.actors, m.Client):
 		return s, fmt.Errorf("the client %.40q has no shell", m.Client)
 	}

@@ -409,7 +409,7 @@ func (r *Run) dropCommands() {
 	if err := r.start(withoutShells(r.scenario), shellLines{}); err != nil {
 		panic(fmt.Sprint("visit: a scenario is invalid without its comments: ", err))
 	}
-	r.Notice = "The typed commands in this scenario’s comments no longer match its requests, so only those are run."
+	r.Notice = "The typed commands in this scenario’s comments no longer match its requests, so only the requests run."
 }
 
 // checkpointAt returns the index of the last checkpoint that is not after t.

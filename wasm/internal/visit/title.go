@@ -122,7 +122,7 @@ func (r *Run) clauseOf(p part) string {
 	}
 
 	if p.Mark == scenario.PositionMark {
-		return "the position is set up"
+		return "the starting state is set up"
 	}
 	return raftplay.Clause(p.Action)
 }
@@ -168,12 +168,12 @@ func describeCommand(text string, calls []ctl.Call) string {
 // commandIntents describes the commands of etcdctl that are not a single request or watch.
 var commandIntents = map[string]raftplay.Intent{
 	"lock":             {Verb: "asks for", Object: "a lock"},
-	"elect":            {Verb: "takes part in", Object: "an election"},
+	"elect":            {Verb: "joins", Object: "an election"},
 	"member list":      {Verb: "lists", Object: "the members"},
 	"member add":       {Verb: "adds", Object: "a member"},
 	"member remove":    {Verb: "removes", Object: "a member"},
 	"member promote":   {Verb: "promotes", Object: "a learner"},
-	"move-leader":      {Verb: "moves", Object: "the leadership"},
+	"move-leader":      {Verb: "transfers", Object: "leadership"},
 	"endpoint health":  {Verb: "checks", Object: "the members"},
 	"endpoint status":  {Verb: "checks", Object: "the members"},
 	"lease keep-alive": {Verb: "keeps", Object: "a lease alive"},

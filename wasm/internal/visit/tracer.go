@@ -161,7 +161,7 @@ func (t *tracer) extendObstacles() {
 	case w.Replica(member) != nil && w.Replica(member).Applied() < t.commitAtCall:
 		cause = raft.Name(member) + " to catch up"
 	case t.hasLostMessage:
-		cause = "a lost message to be sent again"
+		cause = "a lost message to be resent"
 	}
 
 	if last := len(t.obstacles) - 1; last < 0 || t.obstacles[last].cause != cause {

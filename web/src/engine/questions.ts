@@ -4,82 +4,82 @@
 export const questionTexts = {
   "compacted": {
     "title": "Why “required revision has been compacted”?",
-    "answer": "After a compaction, no read or watch can start below its revision. Each key keeps its current value, however old."
+    "answer": "After a compaction, you can’t read or watch from before the compacted revision. Every key keeps its current value, no matter how old it is."
   },
   "create": {
-    "title": "How do I create a key only if it is absent?",
-    "answer": "Put it in a transaction that compares its create revision with 0. Only a key that does not exist has that."
+    "title": "How do I create a key only if it doesn’t exist?",
+    "answer": "Write it in a transaction that checks whether its create revision is 0, which is true only if the key doesn’t exist."
   },
   "failover": {
     "title": "What happens when the leader crashes?",
-    "answer": "The others hear no more heartbeats, and the first whose timer runs out asks for votes. Writes pause until one wins, and no committed write is lost. In etcd, a write that was forwarded to the dead leader waits until it times out."
+    "answer": "The followers stop receiving heartbeats, and the first one to time out asks for votes. Writes pause until a new leader is elected, but no committed write is lost. In etcd, a write that was forwarded to the dead leader waits until it times out."
   },
   "forward": {
-    "title": "Must I send writes to the leader?",
-    "answer": "No, a follower forwards them. That costs one more round trip, so Bob’s write takes longer than Ann’s."
+    "title": "Do I have to send writes to the leader?",
+    "answer": "No. A follower forwards writes to the leader, but the extra round trip makes Bob’s write slower than Ann’s."
   },
   "lease": {
-    "title": "Why has my lease not expired?",
-    "answer": "Only the leader counts down, so by default a new leader starts every lease anew. Frequent elections can thus keep a dead client’s keys alive."
+    "title": "Why hasn’t my lease expired?",
+    "answer": "Only the leader tracks how much time a lease has left, so by default a new leader restarts every countdown. This means frequent elections can keep a dead client’s keys alive."
   },
   "lost-lock": {
     "title": "Can two clients hold one lock?",
-    "answer": "Both can believe so, if the holder pauses until its lease expires. So whatever the lock protects must check the fencing token."
+    "answer": "They can both think they do if the holder is paused until its lease expires. That’s why the resource protected by the lock must check the fencing token."
   },
   "mid-write": {
     "title": "The leader dies mid-write. Is my write lost?",
-    "answer": "Never, if you got OK. Otherwise it can go either way. A new leader that has the entry will commit it unless it fails too, and one that lacks the entry will overwrite it."
+    "answer": "Not if it was acknowledged. Otherwise, it can go either way. If the new leader has the entry, it will commit it (unless that leader fails too). If not, it will overwrite the entry."
   },
   "no-quorum": {
     "title": "What still works without a quorum?",
-    "answer": "Reads with --consistency=s work, and may be old. Writes and ordinary reads wait for a majority, or time out."
+    "answer": "Reads with --consistency=s still work, but they may be stale. Writes and ordinary reads wait until a majority is back or they time out."
   },
   "odd": {
     "title": "Why an odd number of members?",
-    "answer": "A majority of four is three, so four members survive one failure, just as three do. The fourth is only one more that can fail."
+    "answer": "A majority of four is three, so four members survive only one failure, the same as three members. The fourth just adds another machine that can fail."
   },
   "race": {
     "title": "Two clients update one key. Who wins?",
-    "answer": "With a plain put, the last one wins, and nobody is told. If both compare the mod revision that they have read, the first wins, and the other learns that it must try again."
+    "answer": "With a plain put, the last write silently wins. If both clients compare against the mod revision they read, the first one wins, and the other finds out that it has to retry."
   },
   "refused-vote": {
     "title": "Can a member with an old log win?",
-    "answer": "Not if it lacks a committed entry. A majority has that entry, and nobody votes for a log that is behind its own."
+    "answer": "Not if it’s missing a committed entry. A majority has that entry, and no member votes for a candidate whose log is behind its own."
   },
   "returning": {
     "title": "Can a returning member depose the leader?",
-    "answer": "Without PreVote, yes: its failed elections raise its term, and a higher term makes a leader step down. With PreVote, which is etcd’s default since 3.5, its term stays, and it just follows again."
+    "answer": "Without PreVote, yes. Each failed election raises its term, and a higher term makes the leader step down. With PreVote, etcd’s default since 3.5, its term doesn’t change, so it rejoins as a follower."
   },
   "revisions": {
     "title": "Revision, mod revision, version: which is which?",
-    "answer": "The revision counts the changes of the whole store. A key’s create revision is the one that created it, and its mod revision the one that last wrote it. Its version counts its own writes."
+    "answer": "The revision counts changes to the whole store. A key’s create revision is the revision at which it was created, and its mod revision is the one at which it was last written. Its version counts the writes to that key."
   },
   "slow-fsync": {
     "title": "Does a slow disk slow down writes?",
-    "answer": "It depends on whose disk is slow. Of five members, one slow follower doesn’t delay the commit, but three hold up every write. In etcd, a slow follower also delays the writes sent to it, and a slow leader delays all of them."
+    "answer": "It depends on whose disk is slow. With five members, one slow follower doesn’t delay commits, but three hold up every write. In etcd, a slow follower also delays the writes sent to it, and a slow leader delays all of them."
   },
   "snapshot": {
     "title": "How does a member catch up?",
-    "answer": "The leader sends the entries that it has missed. If those are discarded, it sends a snapshot instead."
+    "answer": "The leader sends the entries that the member missed. If the leader has already discarded them, it sends a snapshot instead."
   },
   "split-brain": {
     "title": "Can there be two leaders?",
-    "answer": "Yes, of different terms, until the old one steps down. Only the one with a majority can commit."
+    "answer": "Yes, but in different terms, and only until the old leader steps down. Only the leader with a majority can commit."
   },
   "split-vote": {
     "title": "What if two members ask for votes at once?",
-    "answer": "Each member has one vote per term, so perhaps nobody gets a majority. Then all wait for a new random time, and the first to try again usually wins."
+    "answer": "Each member has only one vote per term, so it’s possible that neither gets a majority. Everyone then waits for a new random timeout, and the first to try again usually wins."
   },
   "stale-data": {
     "title": "Can a read return old data?",
-    "answer": "Not by default, because the leader first checks with a majority. With --consistency=s, a member answers from its own copy, which may be old."
+    "answer": "Not by default, because the leader checks with a majority first. With --consistency=s, a member answers from its own copy, which may be stale."
   },
   "timed-out": {
     "title": "My write timed out. Did it happen?",
-    "answer": "You can’t tell, because perhaps only the response was lost. If the write compares the mod revision, a retry can’t take effect twice. If that retry fails, the first attempt may have succeeded."
+    "answer": "You can’t tell, because it’s possible that only the response was lost. If the write compares the mod revision, you can retry without it taking effect twice. If the retry fails, the first attempt may have succeeded."
   },
   "watch": {
     "title": "Can a watch miss a change?",
-    "answer": "No, provided that it resumes from the first revision that it has not got, as etcd’s Go client does. If that one is compacted, it gets an error, and you must read again."
+    "answer": "No, as long as it resumes from the first revision it hasn’t received, as etcd’s Go client does. If that revision has been compacted, the watch fails with an error, and you have to read the keys again."
   }
 };

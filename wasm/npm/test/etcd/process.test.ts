@@ -82,7 +82,7 @@ test("a queue whose claims have no lease fails because of a crash, and the seed 
 
 test("a queue with leases passes, and each seed has the same hash when it runs again", async () => {
   const { summary, hashes } = await run(queue(true), { seeds: 8 });
-  expect(summary).toMatch(/^8 seeds passed.*\nSeeds in which the program crashed: [4-8]/s);
+  expect(summary).toMatch(/^8 seeds passed.*\nRuns in which the program crashed: [4-8]/s);
   vi.stubEnv("CASTAWAY_FIRST_SEED", "4");
   expect([...(await run(queue(true), { seeds: 4 })).hashes]).toEqual([...hashes].slice(4));
 });
@@ -91,7 +91,7 @@ test("the summary says if program crashes weren't tested, and why", async () => 
   const outside = queue(false, (cluster) => work(cluster.options(), false));
   expect((await run(outside, { seeds: 1 })).summary).toMatch(/crashes weren't tested.*cluster\.process/);
   const { summary } = await run(queue(false), { seeds: 1, without: ["program-crash"] });
-  expect(summary).toContain("crashes weren't tested, because no seed had a program-crash fault");
+  expect(summary).toContain("crashes weren't tested because no run had a program-crash fault");
 });
 
 test("a crashed instance does nothing more, and its lease expires", async () => {

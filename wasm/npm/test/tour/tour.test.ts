@@ -95,7 +95,7 @@ describe.each(Object.entries(drivers))("%s", (engine, start) => {
     await see("Time stands still");
     await tap("S1");
     await press("Cut off"); // the page has not computed this move in advance
-    await see("S2 and S3 don’t get sushi");
+    await see("S2 and S3 don’t receive sushi");
     await tap("S1");
     await press("Crash");
     await see("S3 takes over");
