@@ -53,13 +53,13 @@ export function CompareAndSwapPicture() {
   return (
     <Picture>
       <Person name="Ann" tone="yes" mood="happy">
-        was told OK
+        got an OK
       </Person>
       <Mismatch
         comparison={{ subject: "mod(lunch)", operator: "=", expected: revision("2"), actual: revision("3") }}
       />
       <Person name="Bob" tone="vote" mood="calm">
-        was told no
+        got FAILURE
       </Person>
     </Picture>
   );

@@ -60,7 +60,7 @@ describe.each(Object.entries(drivers))("%s", (engine, start) => {
   ])("%s", async (_, url) => {
     await open(url);
     await press("Crash the leader");
-    await see(/S[2-5] leads now/);
+    await see(/S[2-5] now leads/);
     await poll("getComputedStyle(document.body).color").toBe("rgb(29, 37, 48)");
   });
 
