@@ -74,8 +74,8 @@ func TestUserMachineAtFault(t *testing.T) {
 	}{
 		{&simtestutil.Accumulator{Poison: 20}, 10, `panics: can't add 20`},
 		{&simtestutil.Accumulator{Clones: new(int)}, 10, `the state machine of S\d responds to "\d+" at index \d+ with "\d+", but another member's responded with "\d+"$`},
-		{&simtestutil.Accumulator{Clones: new(int), Silent: true}, 10, `the state of S\d after index \d+ differs from another member's: its state machine saves "\d+", that of S\d "\d+"$`},
-		{&simtestutil.Accumulator{Clones: new(int), Silent: true}, 0, `^after index \d+ of the log, the state machine of S\d saves "\d+", that of S\d "\d+"$`},
+		{&simtestutil.Accumulator{Clones: new(int), Silent: true}, 10, `the state of S\d after index \d+ differs from another member's: its state machine saves "\d+", but S\d's saves "\d+"$`},
+		{&simtestutil.Accumulator{Clones: new(int), Silent: true}, 0, `^after index \d+ of the log, the state machine of S\d saves "\d+", but S\d's saves "\d+"$`},
 	} {
 		c := simtestutil.AccumulatorConfig(test.machine)
 		c.Snapshots.Every = test.snapshots
