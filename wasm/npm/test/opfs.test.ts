@@ -1,8 +1,8 @@
 import { setImmediate } from "node:timers/promises";
 import { promisify } from "node:util";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { openFileSystem, SNAPSHOT_IN_PROGRESS } from "../src/browser/opfs.ts";
-import { FakeDirectory } from "./fake-opfs.ts";
+import { FakeDirectory, FakeFile } from "./fake-opfs.ts";
 
 const MIB = 1 << 20;
 
@@ -26,6 +26,7 @@ async function openFull() {
     snapshot,
     append: (fd: unknown, size: number) => call("write", fd, new Uint8Array(size), 0, size, null),
     close: (fd: unknown) => call("close", fd),
+    restartSnapshot: () => call("open", SNAPSHOT_IN_PROGRESS, fs.constants.O_WRONLY | fs.constants.O_TRUNC),
   };
 }
 
@@ -57,4 +58,22 @@ test("writes still fail if the data doesn't fit", async () => {
   const appended = append(log, 1000);
   await close(snapshot);
   await expect(appended).rejects.toMatchObject({ code: "ENOSPC" });
+});
+
+test("the log doesn't wait for a snapshot that failed to open", async () => {
+  const { log, snapshot, append, close, restartSnapshot } = await openFull();
+  await append(snapshot, 16 * MIB);
+  await close(snapshot);
+
+  const { createSyncAccessHandle } = FakeFile.prototype;
+  vi.spyOn(FakeFile.prototype, "createSyncAccessHandle").mockImplementationOnce(async function (
+    this: FakeFile,
+  ) {
+    const truncate = () => {
+      throw new DOMException("injected", "NotFoundError");
+    };
+    return { ...(await createSyncAccessHandle.call(this)), truncate };
+  });
+  await expect(restartSnapshot()).rejects.toMatchObject({ code: "ENOENT" });
+  await expect(append(log, 1000)).rejects.toMatchObject({ code: "ENOSPC" });
 });

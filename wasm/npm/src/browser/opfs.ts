@@ -110,7 +110,13 @@ class Files {
     const fd = ++this.#lastDescriptor;
     this.#descriptors.set(fd, { entry, access, position: 0, appends: (flags & constants.O_APPEND) !== 0 });
     if (path.endsWith(SNAPSHOT_IN_PROGRESS)) this.#snapshot = { fd, closed: deferred() };
-    if (flags & constants.O_TRUNC && access?.getSize()) await this.ftruncate(fd, 0);
+
+    try {
+      if (flags & constants.O_TRUNC && access?.getSize()) await this.ftruncate(fd, 0);
+    } catch (error) {
+      this.close(fd);
+      throw error;
+    }
     return fd;
   }
 
