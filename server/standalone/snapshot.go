@@ -155,7 +155,7 @@ func (n *Node) runTrial(job *replica.SnapshotJob) {
 
 	n.measureFreeSpace()
 	n.locked(func() {
-		n.snapshot.needsTrial = false
+		n.snapshot.job, n.snapshot.needsTrial = nil, false
 		n.takeSnapshot()
 		n.reportProgress()
 	})

@@ -36,6 +36,9 @@ func checkpointFile(number uint64) string {
 
 // FindCheckpoint returns the path of a file that InsertCheckpoint has completed for a record between after and before,
 // both exclusive, or "" if there is none. It goes by the file's name, so the contents may be damaged.
+//
+// An ordinary volume has a file of that name if its first record fills a whole file. Only a checkpoint record can do
+// that, because the other records that begin a volume are tiny.
 func (l *Log) FindCheckpoint(after, before uint64) string {
 	for _, file := range l.Files {
 		number, _ := strconv.ParseUint(filepath.Base(filepath.Dir(file)), 10, 64) // listNumbered has checked it
