@@ -12,18 +12,17 @@ import (
 	"github.com/castaway-kv/castaway/internal/seedtest/gotest"
 )
 
-// Accept lets [Run] pass in spite of a bug that you can't fix right away. Paste it from the end of the report and give
-// your reason, such as the number of a bug report.
+// Accept lets [Run] pass despite a bug that you can't fix right away. Paste it from the end of a failure report and
+// fill in a reason, such as an issue number.
 //
-// Accept excuses one message: in every random run, and in aimed runs whose last fault matches one of the causes. Any
-// other failure fails the test, so a new bug with the same message is reported only if another kind of aimed fault
-// finds it. A second fault is ignored if the first one causes the message by itself.
+// The test then tolerates failures that contain message, in which * matches any text. It does so in every random run,
+// and in aimed runs whose last fault matches one of the causes. If you list no causes, any fault matches. Every other
+// failure still fails the test, but a new bug with the same message will only be reported if another kind of aimed
+// fault finds it. See [Accepted findings] for the exact rules.
 //
-// message is a part of the text of t.Error, t.Fatal, a panic, a hang, or a data race, with * matching any text. Without
-// causes, any fault matches. [faults.LeaseOutage] also matches a pause or a long outage that hits a lease holder.
+// [Explore] and [New] ignore this option.
 //
-// The flags -castaway.only, -castaway.seed, and -castaway.isolate=false still show the failure. [Explore] and [New]
-// ignore this option.
+// [Accepted findings]: https://github.com/castaway-kv/castaway/blob/main/docs/reference/etcdtest.md#accepted-findings
 func Accept(reason, message string, causes ...Fault) Option {
 	return func(s *settings) error {
 		if strings.TrimSpace(reason) == "" || strings.Trim(singleLine(message), "* ") == "" {

@@ -17,12 +17,15 @@ import (
 	"github.com/castaway-kv/castaway/server/api"
 )
 
-// AddUser enables authentication, and adds a user who may read and write the keys with the given prefixes. The user
-// gets these permissions through a role of the same name. Log in with [Cluster.ClientAs]. A user named "root" may do
-// everything, such as managing other users with clientv3.
+// AddUser enables authentication and adds a user who can read and write keys with the given prefixes, through a role
+// with the same name as the user. Log in with [Cluster.ClientAs]. A user named "root" can do anything, including
+// managing other users with clientv3.
 //
-// Calling AddUser does not start the random faults. If the cluster is unavailable, AddUser retries each of its requests
-// for up to two minutes, and then fails the test.
+// The cluster issues etcd's simple tokens, not JWTs. A member forgets a token when the member stops or when the token
+// has gone unused for the [AuthTokenTTL].
+//
+// Calling AddUser doesn't start the random faults. If the cluster is unavailable, AddUser retries each of its requests
+// for up to two minutes before failing the test.
 func (c *Cluster) AddUser(name, password string, prefixes ...string) {
 	c.t.Helper()
 	hash, err := c.simulation("AddUser").Member(1).Authenticator().Passwords.Hash(name, password)

@@ -38,20 +38,20 @@ import (
 	"github.com/castaway-kv/castaway/raftsim"
 )
 
-// Client returns a new etcd client for the program under test. Its requests and watches are subject to faults. The test
-// does not have to close the client.
+// Client returns a new etcd client for the program under test. Its requests and watches are subject to faults. You
+// don't need to close it.
 //
-// Reports and [Cluster.Do] call the clients c1, c2 and so on, in the order of their creation.
+// In reports and [Cluster.Do], clients are named c1, c2, and so on, in the order they were created.
 func (c *Cluster) Client() *clientv3.Client {
 	c.t.Helper()
 	return c.ClientAs("", "")
 }
 
-// ClientAs is like [Cluster.Client], but the client logs in as a user that [Cluster.AddUser] added. A failed login
-// fails the test.
+// ClientAs is like [Cluster.Client], but it logs in as a user added with [Cluster.AddUser]. The test fails if the login
+// does.
 //
-// While the cluster is unavailable, ClientAs retries for up to two minutes. Each attempt creates a new client, and so
-// uses up one of the names c1, c2 and so on.
+// While the cluster is unavailable, ClientAs retries for up to two minutes. Each attempt creates a new client and
+// therefore uses up a client name such as c1.
 func (c *Cluster) ClientAs(user, password string) *clientv3.Client {
 	c.t.Helper()
 	config := c.Config()
@@ -62,12 +62,12 @@ func (c *Cluster) ClientAs(user, password string) *clientv3.Client {
 	return c.connect(config)
 }
 
-// ReliableClient returns a new client that random faults do not affect. Use it to set up a test and to check the
-// results. Each request waits until the cluster has a quorum, and then takes effect exactly once. The client has every
-// permission, and does not count as a part of the program under test.
+// ReliableClient returns a new client that random faults don't affect. Use it to set up a test and check the results.
+// Each request waits until the cluster has a quorum and then takes effect exactly once. The client has every permission
+// and isn't considered part of the program under test.
 //
-// The client's watches survive a compaction by a fault or by [Cluster.Compact], because the last 64 MiB of compacted
-// events are kept for them. A read of a compacted revision still fails.
+// Its watches survive compactions caused by a fault or by [Cluster.Compact], because the last 64 MiB of compacted
+// events are kept for them. Reading a compacted revision still fails.
 func (c *Cluster) ReliableClient() *clientv3.Client {
 	c.t.Helper()
 	config := c.Config()
@@ -95,9 +95,10 @@ func (c *Cluster) connect(config clientv3.Config) *clientv3.Client {
 	return client
 }
 
-// Config returns a client configuration, for a program that calls clientv3.New itself. The configuration has clientv3's
-// defaults, except that it enables gRPC keep-alives, logs nothing, and retries without jitter. The resulting clients
-// are named like those of [Cluster.Client].
+// Config returns a client configuration for a program that calls clientv3.New itself. It uses clientv3's defaults,
+// except that it enables gRPC keep-alives, logs nothing, and retries without jitter. To test your program's own
+// settings, use [Cluster.Endpoints] instead. The resulting clients are named in the same way as those from
+// [Cluster.Client].
 func (c *Cluster) Config() clientv3.Config {
 	return clientv3.Config{
 		Endpoints:             c.inProcessEndpoints(),
@@ -117,11 +118,11 @@ func (c *Cluster) Endpoint() string {
 // Endpoints returns the URL of each member, for a program that creates its own client from a list of addresses.
 //
 // In virtual time, as under [Run] or [testing/synctest.Test], the URLs look like http://s1.n1.castaway.invalid:2379.
-// Every clientv3 client in this process can connect to them, with or without the scheme. The client's TLS configuration
+// Any clientv3 client in this process can connect to them, with or without the scheme. The client's TLS configuration
 // is ignored.
 //
-// In real time, the URLs are ports on the loopback interface. Other processes can connect to them with gRPC, or with
-// JSON over HTTP.
+// In real time, the URLs point to ports on the loopback interface, so other processes can connect using gRPC or JSON
+// over HTTP.
 func (c *Cluster) Endpoints() []string {
 	c.t.Helper()
 	if c.inProcess {

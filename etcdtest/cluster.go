@@ -205,12 +205,12 @@ func (c *Cluster) closeClients() {
 	}
 }
 
-// Check fails the test if, in the run so far:
-//   - a client has accessed a [Lock] after losing it;
-//   - the cluster has violated one of etcd's guarantees, such as linearizability, which is a bug of Castaway; or
-//   - no client has sent a request, so that nothing was tested.
+// Check fails the test if any of the following is true of the run so far:
+//   - A client accessed a [Lock] after losing it.
+//   - The cluster violated one of etcd's guarantees, such as linearizability. This would be a bug in Castaway.
+//   - No client sent a request, which means that nothing was tested.
 //
-// Run calls it after each seed.
+// [Run] calls Check at the end of each run.
 func (c *Cluster) Check() {
 	c.t.Helper()
 	switch r := c.result(); {
@@ -242,14 +242,14 @@ func (c *Cluster) result() inject.Result {
 }
 
 // Hash returns a hash of everything that has happened in the cluster. Use it to check that a test is deterministic: in
-// virtual time, each run of a test has the same hash, unless the program itself behaves differently.
+// virtual time, running a test again gives the same hash unless the program itself behaves differently.
 func (c *Cluster) Hash() (hash uint64) {
 	c.simulation("Hash").Observe(func(w *raftsim.World) { hash = w.Hash() })
 	return hash
 }
 
-// Scenario returns the run so far as the text of a scenario file. The command "castaway run" and the playground can
-// replay that file without the program under test.
+// Scenario returns the run so far in the scenario file format, which "castaway run" and the playground can replay
+// without the program under test.
 func (c *Cluster) Scenario() (string, error) {
 	var text strings.Builder
 	err := c.simulation("Scenario").WriteScenario(&text)

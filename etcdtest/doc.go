@@ -9,8 +9,8 @@
 // # Testing with faults
 //
 // To find out whether your code survives leader crashes, lost responses, and expired leases, write a test with [Run].
-// It calls your function many times, first aiming a fault at each request and then performing 100 random runs. A
-// number called the seed determines all the faults and delays in a random run.
+// It calls your function many times, first aiming a fault at each request and then performing 100 random runs. A number
+// called the seed determines all the faults and delays in a random run.
 //
 //	func TestCounter(t *testing.T) {
 //		etcdtest.Run(t, func(t *testing.T, cluster *etcdtest.Cluster) {
@@ -26,8 +26,8 @@
 //
 // # Virtual time
 //
-// Run and Explore use the fake clock of [testing/synctest], which jumps ahead whenever all goroutines are waiting. In
-// this virtual time, sleeps, timeouts and leases cost no real time. With New, you call synctest yourself:
+// Run and Explore use the fake clock from [testing/synctest], which jumps ahead whenever all goroutines are waiting. In
+// this virtual time, sleeps, timeouts, and leases take no real time. To use it with New, call synctest yourself:
 //
 //	synctest.Test(t, func(t *testing.T) {
 //		cluster := etcdtest.New(t, etcdtest.Members(3))
@@ -38,17 +38,18 @@
 //
 // Outside synctest.Test, the cluster runs in real time, and other processes can connect to [Cluster.Endpoints].
 //
-// The virtual clock can't advance while a goroutine waits for a mutex or for real I/O. If a mutex stops the clock, Run
-// rebuilds the test with mutexes that let time pass, and starts over. If the clock stops for another reason, Run
-// repeats the seed in real time. The flag -castaway.realtime limits the time for such repetitions.
+// The virtual clock can't advance while a goroutine is waiting for a mutex or for real I/O. If a mutex stops the clock,
+// Run rebuilds the test with mutexes that let time pass and then starts over. If anything else stops it, Run falls back
+// to real time for that random run, up to a total set by the -castaway.realtime flag.
 //
-// # A process for each seed
+// # One process per run
 //
-// Run starts the test binary again for each seed, so that global state, leaked goroutines, a panic or a hang can't
-// affect other seeds. Each child process also executes TestMain, and the code around the call of Run.
+// Run starts a new copy of the test binary for each run, so that global state, leaked goroutines, panics, and hangs
+// can't affect other runs. Each of these child processes also executes TestMain and the code around the call to Run,
+// and the test fails if that code fails in any of them.
 //
-// Runs therefore don't share variables, and the test fails if the code around Run fails in any of their processes. To
-// check a total over all seeds, pass -castaway.isolate=false, which runs them in one process.
+// As a result, runs don't share variables. To check a total over all random runs, pass -castaway.isolate=false, which
+// keeps them in one process.
 //
 // [The guide]: https://github.com/castaway-kv/castaway/blob/main/docs/test/etcd-clients.md
 package etcdtest

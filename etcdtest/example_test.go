@@ -11,7 +11,7 @@ import (
 	"github.com/castaway-kv/castaway/etcdtest"
 )
 
-// A program that retries its writes loses none of them under random faults.
+// A program that retries its writes doesn't lose any of them under faults.
 func ExampleRun() {
 	t := exampleT // in your code, t is the parameter of the test function
 
@@ -57,7 +57,7 @@ func ExampleExplore() {
 	}, etcdtest.MaxDelay(0)) // for a shorter search
 }
 
-// The test injects one fault itself: a put takes effect, although its client gets an error.
+// This test injects a specific fault: a put takes effect even though its client receives an error.
 func ExampleNew() {
 	t := exampleT // in your code, t is the parameter of the test function
 

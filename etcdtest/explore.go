@@ -26,28 +26,28 @@ func init() {
 		"etcdtest: make Explore repeat only this `schedule`; copy it from the report of a failure")
 }
 
-// Explore calls test once for each schedule. A schedule is one order in which etcd can serve the clients' requests and
-// deliver their watch events, together with the faults that happen on the way. Use Explore for short tests of locks,
-// elections, queues and retries, and [Run] for longer ones. See [the guide].
+// Explore calls test once for each schedule. A schedule is one possible order of the clients' requests and watch
+// events, together with any faults that occur along the way. Use Explore for short tests of locks, elections, queues,
+// and retries, and use [Run] for longer ones. See [the guide].
 //
-// In the first schedule, each client runs until it blocks, and no fault happens. The schedules with the fewest
-// deviations from that order come next, so that simple failures are found first. After a failure, Explore continues for
-// a while, and reports each distinct failure.
+// In the first schedule, there are no faults and each client runs until it blocks. Explore then tries the schedules
+// that deviate least from that order, so it finds simple failures first. After a failure, it continues for a while and
+// reports each distinct failure it finds.
 //
-// By default, a schedule contains at most one fault and one delay of up to three seconds, and the search ends after
-// 10,000 schedules. [MaxFaults], [MaxDelay], [MaxSchedules], [With] and [Without] change these bounds. If the search
-// ends before it has tried every schedule and finds no failure, the test passes with a warning.
+// By default, a schedule contains at most one fault and one delay of up to three seconds, and the search stops after
+// 10,000 schedules. Use [MaxFaults], [MaxDelay], [MaxSchedules], [With], and [Without] to change these bounds. If the
+// search stops before trying every schedule and hasn't found a failure, the test passes with a warning.
 //
-// The test function must be deterministic, and must end by itself. Explore fails the test without a verdict on the
-// program if the function often behaves differently in the same schedule, if it waits for real I/O, or if there is only
-// one schedule.
+// The test function must be deterministic and must finish by itself. If it often behaves differently in the same
+// schedule, waits for real I/O, or has only one schedule, Explore fails the test without reaching a verdict on the
+// program.
 //
 // Explore differs from Run in these ways:
-//   - The options Seeds, Members, RandomFaults, AuthTokenTTL and Scenario have no effect.
-//   - The cluster's methods Do, AddUser, Hash and Scenario fail the test.
-//   - Requests about users, and most maintenance requests, end the test without a verdict.
-//   - A request takes one microsecond of virtual time. More time passes only while every client is waiting.
-//   - One child process runs many schedules, unless Explore detects global state. Create all state inside test.
+//   - The Seeds, Members, RandomFaults, AuthTokenTTL, and Scenario options have no effect.
+//   - Calling the cluster's Do, AddUser, Hash, or Scenario method fails the test.
+//   - User management requests and most maintenance requests end the test without a verdict.
+//   - A request takes one microsecond of virtual time. Beyond that, time passes only while every client is waiting.
+//   - Many schedules share one child process unless Explore detects global state, so create all state inside test.
 //
 // [the guide]: https://github.com/castaway-kv/castaway/blob/main/docs/test/every-schedule.md
 func Explore(t *testing.T, test func(t *testing.T, cluster *Cluster), options ...Option) {

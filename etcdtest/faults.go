@@ -11,29 +11,29 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 )
 
-// Do injects or ends a fault. command is an action of the [scenario language], in which the members are called S1, S2
-// and so on, and the clients c1, c2 and so on. The action happens now, unless it begins with "when" to wait for an
+// Do injects or ends a fault. The command is an action in the [scenario language], where members are named S1, S2, and
+// so on, and clients c1, c2, and so on. The action happens immediately unless it begins with "when", which waits for an
 // event. For example:
 //
 //	isolate leader                      partition the leader from the others
 //	heal                                end all partitions
-//	crash S2, kill S2, restart          a crash loses unsynced data, a kill does not
+//	crash S2, kill S2, restart          a crash loses unsynced data, but a kill doesn't
 //	pause S1, resume                    suspend a member's process
 //	pause client c1 8s                  hold back a client's traffic, but not its goroutines
 //	partition client c1 S2              block the traffic between c1 and S2; omit S2 to block all members
-//	blackhole c1                        let no more data pass on a client's connections; new ones work
+//	blackhole c1                        drop all data on a client's existing connections; new ones work
 //	disconnect c1                       close a client's connection and its watches
 //	disk S1 full 0B, disk S1 slow 100   fill a disk, or make it 100 times slower
 //	transfer S2                         transfer leadership
-//	expire-tokens, expire-tokens S2     all members, or some, refuse the tokens that have been issued so far
+//	expire-tokens, expire-tokens S2     make all members, or some, reject previously issued auth tokens
 //
 //	when op-invoked of txn drop request          the next transaction never arrives
 //	when op-arrived of put on k drop response    the next put of k takes effect, but its client gets an error
 //	when op-arrived by c2 delay response by 3s   the next response to c2 is delayed
 //	when entry-committed of put crash leader     the leader crashes right after it commits the next put
 //
-// An invalid action fails the test. An action that is impossible at the moment, such as crashing a member that is
-// already down, is skipped.
+// An invalid action fails the test. An action that's currently impossible, such as crashing a member that is already
+// down, is skipped.
 //
 // [scenario language]: https://github.com/castaway-kv/castaway/blob/main/docs/reference/scenario.md
 func (c *Cluster) Do(command string) {
@@ -50,11 +50,12 @@ func (c *Cluster) Do(command string) {
 	}
 }
 
-// WaitForFaults blocks until one minute after the program's first request, and then ends the faults. Call it before you
-// check that the program has recovered. It blocks longer while a long fault is in progress, or an aimed fault waits for
-// its request. Afterwards, clients reconnect at once, but the cluster may need a few seconds to elect a leader.
+// WaitForFaults blocks until one minute after the program's first request and then ends the faults. Call it before
+// checking that the program has recovered. It blocks for longer if a long fault is in progress or an aimed fault is
+// still waiting for its request. Afterward, clients reconnect immediately, but the cluster might need a few seconds to
+// elect a leader.
 //
-// A permanent fault (see [faults.Permanent]) stays in effect, because a correct program recovers in spite of it.
+// Permanent faults (see [faults.Permanent]) stay in effect, because a correct program should recover despite them.
 func (c *Cluster) WaitForFaults() {
 	if c.exploration != nil {
 		c.exploration.WaitForFaults()
@@ -68,10 +69,11 @@ func (c *Cluster) WaitForFaults() {
 	c.reconnectClients()
 }
 
-// Eventually checks that the program recovers from the faults. It calls [Cluster.WaitForFaults], and then calls check
-// every 100 ms until check returns nil. If check still fails after limit, the test fails with the last error and
-// stops. If [Accept] excuses that failure, the test continues instead, so that its later checks still run. Each call of
-// check gets a context that times out after ten seconds.
+// Eventually checks that the program recovers from the faults. It calls [Cluster.WaitForFaults] and then calls check
+// every 100 ms until it returns nil. Each call receives a context that times out after ten seconds.
+//
+// If check is still failing after limit, the test fails with the last error and stops. If that failure matches an
+// [Accept] option, the test continues instead so that its later checks still run.
 func (c *Cluster) Eventually(limit time.Duration, check func(context.Context) error) {
 	c.t.Helper()
 	c.WaitForFaults()
@@ -113,10 +115,10 @@ func formatWaiting() (text string) {
 	return text
 }
 
-// EndFaults ends all faults now, including permanent ones, and stops injecting random faults. Clients reconnect at
-// once, but the cluster may need a few seconds to elect a leader. [Cluster.Do] can still inject new faults.
+// EndFaults immediately ends all faults, including permanent ones, and stops injecting random faults. Clients reconnect
+// right away, but the cluster might need a few seconds to elect a leader. [Cluster.Do] can still inject new faults.
 //
-// To use [Run] without random faults, call EndFaults before you create the first client.
+// To use [Run] without random faults, call EndFaults before creating the first client.
 func (c *Cluster) EndFaults() {
 	c.t.Helper()
 	if c.exploration != nil {
@@ -133,9 +135,9 @@ func (c *Cluster) EndFaults() {
 	c.reconnectClients()
 }
 
-// Compact compacts the store up to the current revision. Lagging watches are canceled, and reads of older revisions
-// fail; only the watches of ReliableClient continue. If the cluster is unavailable, Compact waits for up to ten
-// seconds, and then does nothing.
+// Compact compacts the store up to the current revision. Reads of older revisions will fail, and lagging watches are
+// canceled unless they belong to a [Cluster.ReliableClient]. If the cluster is unavailable, Compact waits up to ten
+// seconds and then gives up.
 func (c *Cluster) Compact() {
 	if c.exploration != nil {
 		c.exploration.Compact()
@@ -144,8 +146,8 @@ func (c *Cluster) Compact() {
 	_ = c.sim.Choose("compact") // it returns no error
 }
 
-// ExpireLease revokes a lease, as if it had not been kept alive. It does nothing if the lease does not exist. If the
-// cluster is unavailable, ExpireLease waits for up to ten seconds, and then gives up.
+// ExpireLease revokes a lease as if it hadn't been kept alive. It does nothing if the lease doesn't exist. If the
+// cluster is unavailable, ExpireLease waits up to ten seconds and then gives up.
 func (c *Cluster) ExpireLease(id clientv3.LeaseID) {
 	if c.exploration != nil {
 		c.exploration.Do(kv.LeaseRevokeRequest{ID: kv.LeaseID(id)})

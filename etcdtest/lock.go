@@ -11,9 +11,10 @@ import (
 	"github.com/castaway-kv/castaway/etcdtest/internal/steps"
 )
 
-// Lock stands for a resource outside etcd, such as a file, that only the holder of a distributed lock may access. Use
-// it to test mutual exclusion: call [Lock.Touch] or [Lock.TouchFenced] where your program would access the resource.
-// The fault [faults.ProgramPause] can suspend the caller just before the access, until the caller's lease has expired.
+// Lock simulates a resource outside etcd, such as a file, that only the holder of a distributed lock should access. To
+// test mutual exclusion, have your program access the resource through a function or interface, and in the test, pass
+// in one that calls [Lock.Touch] or [Lock.TouchFenced]. The [faults.ProgramPause] fault can suspend the caller just
+// before the access and keep it suspended until its lease has expired.
 type Lock struct {
 	cluster *Cluster
 	name    string
@@ -28,7 +29,7 @@ type Lock struct {
 // ErrStale is returned by TouchFenced if the resource has already been accessed with a higher fencing token.
 var ErrStale = errors.New("etcdtest: the token is stale")
 
-// Lock returns the named model of a resource that a distributed lock protects, creating it on first use.
+// Lock returns the simulated resource with the given name, creating it on first use.
 func (c *Cluster) Lock(name string) *Lock {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -40,9 +41,12 @@ func (c *Cluster) Lock(name string) *Lock {
 	return l
 }
 
-// Touch accesses a resource that does not protect itself against former lock holders. token identifies the holder, and
-// must increase from one holder to the next. For a concurrency.Mutex, use mutex.Header().Revision. If a later holder
-// has already accessed the resource, [Cluster.Check] fails the test.
+// Touch accesses a resource that has no protection against former lock holders. If a later holder has already accessed
+// it, [Cluster.Check] fails the test.
+//
+// The token identifies the holder and must increase from one holder to the next. Use mutex.Header().Revision for a
+// concurrency.Mutex and election.Rev() for a concurrency.Election. Since Touch only compares tokens, it won't notice
+// two holders with the same one.
 func (l *Lock) Touch(token int64) {
 	newest, since, ok := l.touch(token, false)
 	if ok {
@@ -57,8 +61,9 @@ func (l *Lock) Touch(token int64) {
 	}
 }
 
-// TouchFenced is like [Lock.Touch], but for a resource that rejects former lock holders by their token (fencing). If a
-// later holder has already accessed the resource, TouchFenced returns [ErrStale], and the test does not fail.
+// TouchFenced is like [Lock.Touch], but for a resource that uses fencing, meaning that it rejects a former holder's
+// token. If a later holder has already accessed the resource, TouchFenced returns [ErrStale] instead of failing the
+// test.
 func (l *Lock) TouchFenced(token int64) error {
 	if _, _, ok := l.touch(token, true); !ok {
 		return ErrStale

@@ -18,7 +18,7 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// Option configures [Run], [Explore] or [New].
+// Option configures [Run], [Explore], or [New].
 type Option func(*settings) error
 
 // settings holds the values of the Options passed to Run, Explore or New.
@@ -88,8 +88,9 @@ func (s *settings) config() raftsim.Config {
 	return c
 }
 
-// Seeds makes [Run] test the seeds from 0 to n-1. The default is 100, or 10 with -short. The flag -castaway.seeds and
-// the environment variable CASTAWAY_SEEDS take precedence. [Many machines] describes other ways to select seeds.
+// Seeds makes [Run] perform n random runs, with seeds 0 to n-1. The default is 100, or 10 with -short. The
+// -castaway.seeds flag and the CASTAWAY_SEEDS environment variable take precedence. See [Many machines] for other ways
+// to select seeds.
 //
 // [Many machines]: https://github.com/castaway-kv/castaway/blob/main/docs/test/many-machines.md
 func Seeds(n int) Option {
@@ -99,9 +100,9 @@ func Seeds(n int) Option {
 	}
 }
 
-// AimedRuns limits the runs in which [Run] aims faults at the program's requests, before it runs the seeds. The default
-// is 200, or 20 with -short, and Run warns if that is too few. The flag -castaway.aimed takes precedence. A
-// regression test with [Only] has no limit.
+// AimedRuns limits the number of aimed runs, in which [Run] tries each fault on each of the program's requests before
+// it starts the random runs. The default is 200, or 20 with -short, and Run warns if that isn't enough. The
+// -castaway.aimed flag takes precedence. The limit doesn't apply to a regression test that uses [Only].
 func AimedRuns(n int) Option {
 	return func(s *settings) error {
 		s.aimedRuns = n
@@ -109,23 +110,26 @@ func AimedRuns(n int) Option {
 	}
 }
 
-// Fault describes faults for [Only] and [Accept]. It has no lines, keys or times, so that it survives changes to
-// the program.
+// Fault describes which faults [Only] and [Accept] apply to. It doesn't mention line numbers, keys, or times, so it
+// keeps matching as the program changes.
 type Fault struct {
 	Kind faults.Kind
-	// At is "read", "write", "watch", "renewal" (of a lease), "touch" (of a [Lock]) or "call" (any other request). If
-	// it is "" for Only, the seeds inject faults of this kind at random.
+	// At is the type of operation: "read", "write", "watch", "renewal" (of a lease), "touch" (of a [Lock]), or "call"
+	// (any other request). If it's empty, Only injects faults of this kind at random.
 	At string
-	// In is a function or method on the caller's stack, without its package or receiver, or "" for any. For a renewal,
-	// that is the stack that has granted the lease.
+	// In names a function or method that must be on the caller's stack, without its package or receiver. Leave it empty
+	// to match any caller. For a renewal, it's matched against the stack that granted the lease.
 	In string
 }
 
-// Only turns a failure into a regression test: copy it from the report. [Run] then aims just this fault at each request
-// that it describes, and runs no seeds unless At is empty. A second fault hits the recovery from the first. The test
-// fails if the faults no longer hit anything, for example because the function has been renamed.
+// Only restricts [Run] to the given faults, turning a failure into a regression test. Failure reports include a call to
+// Only that you can paste into your test.
 //
-// The flag -castaway.only takes precedence. [Explore] and [New] ignore this option.
+// Run injects the fault into each matching request and skips the random runs. (If At is empty, it instead performs
+// random runs with that fault kind.) If you pass a second fault, it is injected while the program is recovering from
+// the first. The test fails if the faults no longer match anything, for example because a function was renamed.
+//
+// The -castaway.only flag takes precedence. [Explore] and [New] ignore this option.
 func Only(list ...Fault) Option {
 	return func(s *settings) error {
 		s.only = nil
@@ -139,9 +143,9 @@ func Only(list ...Fault) Option {
 	}
 }
 
-// Members sets the size of the cluster to n, and gives the members the delays of a data center: 1 to 5 ms for a
-// message, and 0.5 to 2 ms for an fsync. The default is three members for [Run], and one member without delays for
-// [New]. With Run, the flag -castaway.members takes precedence.
+// Members sets the cluster size to n and gives the members latencies typical of a data center: 1 to 5 ms per message
+// and 0.5 to 2 ms per fsync. By default, [Run] uses three members and [New] uses one with no latency. With Run, the
+// -castaway.members flag takes precedence.
 func Members(n int) Option {
 	return func(s *settings) error {
 		if n < 1 || n > action.MaxMembers {
@@ -152,9 +156,9 @@ func Members(n int) Option {
 	}
 }
 
-// RandomFaults makes [New] inject the random faults that seed determines, as [Run] does for each of its seeds. The
-// faults continue until [Cluster.WaitForFaults] or [Cluster.EndFaults] ends them. With this option, the cluster has
-// three members by default.
+// RandomFaults makes [New] inject random faults determined by seed, like those in one of [Run]'s random runs. The
+// faults continue until you end them with [Cluster.WaitForFaults] or [Cluster.EndFaults]. With this option, the cluster
+// has three members by default.
 func RandomFaults(seed uint64) Option {
 	return func(s *settings) error {
 		s.seed = seed
@@ -163,7 +167,7 @@ func RandomFaults(seed uint64) Option {
 	}
 }
 
-// Without turns off kinds of faults that your program does not have to survive, such as [faults.Compaction].
+// Without turns off fault kinds that your program doesn't need to survive, such as [faults.Compaction].
 func Without(kinds ...faults.Kind) Option {
 	return func(s *settings) error {
 		s.kinds.Without = append(s.kinds.Without, kinds...)
@@ -171,9 +175,9 @@ func Without(kinds ...faults.Kind) Option {
 	}
 }
 
-// With turns on kinds of faults that are off by default, which [faults.OnRequest] lists. [Run] fails the test if one of
-// these kinds happens in no seed. [Explore] supports only [faults.KeyDeletion] and [faults.Overload], and prints a
-// warning for the other kinds.
+// With turns on fault kinds that are off by default (see [faults.OnRequest]). [Run] fails the test if one of these
+// kinds never occurs in any random run. [Explore] supports only [faults.KeyDeletion] and [faults.Overload] and prints a
+// warning for the others.
 func With(kinds ...faults.Kind) Option {
 	return func(s *settings) error {
 		s.kinds.With = append(s.kinds.With, kinds...)
@@ -181,9 +185,9 @@ func With(kinds ...faults.Kind) Option {
 	}
 }
 
-// Timeout sets the virtual time after which Run reports that a seed hangs. The default is 25 hours, or one hour for a
-// seed with more than 50,000 requests. An aimed run also gets the time that its faults can take. In a seed,
-// [Cluster.WaitForFaults] can take some minutes and twice the longest lease, so leave room for that.
+// Timeout sets how much virtual time a run can take before [Run] reports that it hangs. The default is 25 hours, or one
+// hour for a run with more than 50,000 requests. Aimed runs are allowed extra time for their faults. In a random run,
+// [Cluster.WaitForFaults] can take a few minutes plus twice the longest lease TTL, so leave room for that.
 func Timeout(d time.Duration) Option {
 	return func(s *settings) error {
 		s.timeout = d
@@ -194,8 +198,8 @@ func Timeout(d time.Duration) Option {
 	}
 }
 
-// AuthTokenTTL sets how long an authentication token stays valid at a member that receives no request with it, like
-// etcd's --auth-token-ttl. The default is five minutes.
+// AuthTokenTTL sets how long an auth token can go unused before a member forgets it, like etcd's --auth-token-ttl. The
+// default is five minutes.
 func AuthTokenTTL(d time.Duration) Option {
 	return func(s *settings) error {
 		s.tokenTTL = d
@@ -206,9 +210,9 @@ func AuthTokenTTL(d time.Duration) Option {
 	}
 }
 
-// Scenario configures the cluster from the text of a [scenario] file, which describes members, clients and faults at
-// fixed times. The scenario's simulated clients run alongside your program. Unless the scenario has a timing statement,
-// the members use etcd's timeouts. The option [Members] and the scenario's expect statements are ignored.
+// Scenario configures the cluster from the contents of a [scenario] file, which describes members, clients, and faults
+// at fixed times. The scenario's simulated clients run alongside your program. Members use etcd's timeouts unless the
+// scenario contains a timing statement. The [Members] option and the scenario's expect statements are ignored.
 //
 // [scenario]: https://github.com/castaway-kv/castaway/blob/main/docs/reference/scenario.md
 func Scenario(contents string) Option {
@@ -228,7 +232,7 @@ func Scenario(contents string) Option {
 	}
 }
 
-// MaxFaults lets each schedule of Explore have up to n faults. The default is 1.
+// MaxFaults lets [Explore] inject up to n faults per schedule. The default is 1.
 func MaxFaults(n int) Option {
 	return func(s *settings) error {
 		s.maxFaults = n
@@ -236,16 +240,16 @@ func MaxFaults(n int) Option {
 	}
 }
 
-// MaxDelay sets how long [Explore] may hold back a request, a response or a watch event while the other clients
-// continue. A schedule contains at most one such delay. The default is three seconds.
+// MaxDelay sets how long [Explore] can hold back a request, response, or watch event while the other clients continue.
+// A schedule contains at most one such delay. The default is three seconds.
 //
 // Explore also tries shorter delays, but only those that end at one of these points:
-//   - when another client has a request or an event
-//   - just before the deadline of the delayed request
-//   - after 0.75 s, 1.5 s, 3 s and so on
+//   - when another client sends a request or receives an event
+//   - just before the delayed request's deadline
+//   - after 0.75 s, 1.5 s, 3 s, and so on
 //
-// MaxDelay(0) turns delays off, which shortens the search. Other messages can then still overtake one response, but no
-// time passes meanwhile.
+// MaxDelay(0) turns delays off, which shortens the search. One response can still be overtaken by other messages, but
+// no time passes while it waits.
 func MaxDelay(d time.Duration) Option {
 	return func(s *settings) error {
 		s.maxDelay = d
@@ -253,8 +257,8 @@ func MaxDelay(d time.Duration) Option {
 	}
 }
 
-// MaxSchedules ends the search of Explore after n schedules. The default is 10,000, or 1,000 with -short. The flags
-// -castaway.max-schedules and -castaway.for take precedence.
+// MaxSchedules stops [Explore] after n schedules. The default is 10,000, or 1,000 with -short. The
+// -castaway.max-schedules and -castaway.for flags take precedence.
 func MaxSchedules(n int) Option {
 	return func(s *settings) error {
 		s.maxSchedules = n

@@ -15,27 +15,28 @@ import (
 	"github.com/castaway-kv/castaway/internal/seedtest"
 )
 
-// Process runs main as a simulated process that can crash and restart. Process calls main with a new client, and blocks
-// until main returns. For a service that runs alongside the test, call Process in a go statement.
+// Process runs main as a simulated process that can crash and restart. It calls main with a new client and blocks until
+// main returns, after which the process can no longer crash. For a service that runs alongside the test, call Process
+// in a go statement and have main block for as long as the service runs.
 //
-// The fault [faults.ProgramCrash] can crash the process at any request or watch event. Process then calls main again
+// The [faults.ProgramCrash] fault can crash the process at any request or watch event. Process then calls main again
 // with a new client, either before or after the old leases have expired. To exit and restart on purpose, call
 // [Cluster.Exit].
 //
-// A crash includes the goroutines that main started, and the clients that they created. They can no longer reach the
-// cluster or a [Lock], not even from a deferred call, and their sessions don't report that they have ended.
+// A crash also takes down the goroutines that main started and any clients they created. They can no longer reach the
+// cluster or a [Lock], even from a deferred call such as Unlock, and their sessions never report that they've ended.
 //
-// Go can't kill a goroutine, so a simulated crash differs from a real one:
-//   - A crashed goroutine keeps running until its next request or [Lock.Touch], and memory is not reset. So create the
-//     program's state inside main, never assert on the memory of an instance that crashed, and turn off watchdogs.
-//     If a fake outside main stands for a file or a device, let it call Touch before each change.
-//   - Crashed goroutines do run their deferred calls in three cases: under Run or Explore if one of them holds a mutex
-//     that another goroutine needs, in real time, and when a cluster from New stops.
-//   - Functions passed to time.AfterFunc, context.AfterFunc, pprof.Do or a nested Process survive the crash. They can't
-//     use the clients of the crashed process, but they can still call Touch or create a client.
-//   - A client that was created outside main keeps its watches and sessions.
+// Because Go can't kill a goroutine, a simulated crash differs from a real one:
+//   - A crashed goroutine keeps running until its next request or [Lock.Touch], and memory isn't reset. Create the
+//     program's state inside main, never assert on a crashed instance's memory, and turn off any watchdogs. If you fake
+//     a file or device outside main, have the fake call Touch before each change.
+//   - Crashed goroutines normally skip their deferred calls, but they run them in three cases: in real time, when a
+//     cluster from New stops, and when one of them holds a mutex that another goroutine needs under Run or Explore.
+//   - Functions passed to time.AfterFunc, context.AfterFunc, pprof.Do, or a nested Process survive the crash. They
+//     can't use the crashed process's clients, but they can still call Touch or create a new client.
+//   - A client created outside main keeps its watches and sessions.
 //
-// A test that fails because of these differences still fails. Its report says what [Run] has observed of them.
+// A failure caused by these differences still fails the test, but the report mentions any that [Run] noticed.
 func (c *Cluster) Process(main func(*clientv3.Client)) {
 	config := process.Config{TestEnd: c.t.Context().Done(), Unwind: c.deadProcesses.Done(), OnReuse: c.onReuse}
 	for hasCrashed := true; hasCrashed && c.t.Context().Err() == nil; {
@@ -66,10 +67,10 @@ func (c *Cluster) runMain(p *process.Process, main func(*clientv3.Client)) {
 const restartDelay, maxExits = time.Second, 1000
 
 // Exit simulates os.Exit in a program that a supervisor restarts. It ends the calling goroutine's [Cluster.Process] as
-// a crash would, and does not return. One second later, Process calls its main function again.
+// a crash would and never returns. One second later, Process calls its main function again.
 //
-// Call Exit where the program would exit, for example from the fatal hook of its logger, or after recovering from a
-// deliberate panic. The test fails if the goroutine does not belong to a Process, or after 1,000 exits.
+// Call Exit wherever the program would exit, such as in its logger's fatal hook or after recovering from a deliberate
+// panic. The test fails if the goroutine doesn't belong to a Process or if the program exits more than 1,000 times.
 func (c *Cluster) Exit() {
 	c.t.Helper()
 	p := process.Current()

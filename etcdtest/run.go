@@ -23,25 +23,28 @@ var (
 		"etcdtest: total `time` per test for seeds that must run in real time, such as those that do real I/O")
 )
 
-// Run tests a program under faults. For each run, it starts a new cluster of three members in virtual time, calls test,
-// and then calls [Cluster.Check]. The runs are parallel, each in its own process; see the package documentation.
+// Run tests a program under faults by calling test many times. Each run starts a new three-member cluster in virtual
+// time, calls test, and then calls [Cluster.Check]. Runs execute in parallel, each in its own process (see the package
+// documentation).
 //
-// Run first learns which requests the program sends from which lines, and aims each kind of fault at each of those, in
-// up to 200 runs. If they pass, 100 seeds follow, which combine many faults at random. With -v, a pass shows which
-// request has had which fault.
+// Run first records which requests the program sends and from which call sites. It then performs up to 200 aimed runs,
+// which try each fault kind at each call site. If those pass, it performs 100 random runs that combine many faults.
+// With -v, a passing test shows which faults were tested at each call site.
 //
-// A run fails if test fails, panics or hangs. The test counts as hanging if it exceeds the [Timeout], or computes for
-// five seconds without waiting. After the first failure, Run starts further runs for at most 30 seconds. For each
-// distinct failure, it reports the few faults that suffice to cause it, the command that repeats it, and the option
-// [Only] that keeps it as a regression test. A run that has failed fails the test, unless [Accept] describes it, or
-// the program has exited at the loss of a lease, which the test has excluded with [Without].
+// A run fails if test fails, panics, or hangs, where hanging means exceeding the [Timeout] or computing for five
+// seconds without blocking. After the first failure, Run spends up to 30 seconds looking for others. For each distinct
+// failure, it reports the faults needed to cause it, a command that reproduces it, and an [Only] option for a
+// regression test.
 //
-// Run also fails if no run tested anything. A seed tests nothing in these cases:
-//   - The test function skipped it, or sent no request.
+// Any failed run fails the test, with two exceptions: failures that match an [Accept] option, and a program that exits
+// on losing its lease when the test has turned off [faults.LeaseOutage].
+//
+// Run also fails if no run tested anything. A random run tests nothing in these cases:
+//   - The test function skipped it or sent no requests.
 //   - The test function returned before the first fault. Keep the program working for longer.
-//   - The test asked for a fault that happened neither in this seed nor in any other.
+//   - The test requested a fault that didn't occur in this run or any other.
 //
-// For a test without faults, call [Cluster.EndFaults] before you create a client.
+// To run without faults, call [Cluster.EndFaults] before creating a client.
 func Run(t *testing.T, test func(t *testing.T, cluster *Cluster), options ...Option) {
 	t.Helper()
 	s := applyOptions(t, settings{

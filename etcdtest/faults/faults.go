@@ -1,12 +1,12 @@
-// Package faults names the kinds of random faults that [github.com/castaway-kv/castaway/etcdtest] injects. Pass a
-// [Kind] to etcdtest.Without to turn it off, or to etcdtest.With to turn it on:
+// Package faults names the kinds of faults that [github.com/castaway-kv/castaway/etcdtest] injects. Pass a [Kind] to
+// etcdtest.Without to turn it off or to etcdtest.With to turn it on:
 //
 //	etcdtest.Run(t, test, etcdtest.Without(faults.Compaction), etcdtest.With(faults.Restore))
 //
-// All kinds are on by default, except for those that [OnRequest] returns.
+// All kinds are on by default except those returned by [OnRequest].
 //
-// Faults begin when the program first connects, and target what the program is doing. For example, [LeaseOutage]
-// affects a client that holds a lease.
+// Faults begin when the program first connects, and they target whatever it's doing. For example, [LeaseOutage] affects
+// a client that holds a lease.
 package faults
 
 import (
@@ -14,69 +14,70 @@ import (
 	"slices"
 )
 
-// Kind is a kind of fault. The string, such as "lost-response", is the kind's name in reports, on the command line and
-// in JavaScript.
+// Kind is a kind of fault. Its value, such as "lost-response", is the name used in reports, on the command line, and in
+// JavaScript.
 type Kind string
 
-// Faults of the cluster, and of the connections to it.
+// Faults that affect the cluster or the connections to it.
 const (
 	// Partition separates the leader or a minority from the other members, in one direction or both.
 	Partition Kind = "partition"
-	// Crash cuts the power of one member.
+	// Crash cuts the power to one member.
 	Crash Kind = "crash"
-	// Pause suspends the process of one member. Its connections stay open.
+	// Pause suspends one member's process, leaving its connections open.
 	Pause Kind = "pause"
-	// SlowDisk makes the syncs of one member take up to a second.
+	// SlowDisk makes one member's disk take up to a second to sync.
 	SlowDisk Kind = "slow-disk"
-	// Transfer moves the leadership to another member.
+	// Transfer moves leadership to another member.
 	Transfer Kind = "transfer"
 	// QuorumLoss crashes or isolates a majority of the members, or all of them.
 	QuorumLoss Kind = "quorum-loss"
-	// LongOutage stops all members for ten minutes. Only the aimed runs of etcdtest.Run have it, and only if the test
-	// calls WaitForFaults or Eventually. Turning off QuorumLoss or LeaseOutage also turns it off.
+	// LongOutage stops all members for ten minutes. It occurs only in the aimed runs of etcdtest.Run, and only if the
+	// test calls WaitForFaults or Eventually. Turning off QuorumLoss or LeaseOutage also turns it off.
 	LongOutage Kind = "long-outage"
-	// Disconnect closes the connections of an active client.
+	// Disconnect closes an active client's connections.
 	Disconnect Kind = "disconnect"
-	// ClientPartition separates an active client from one member or from all. Its connections stay open.
+	// ClientPartition cuts an active client off from one member or all of them, leaving its connections open.
 	ClientPartition Kind = "client-partition"
-	// LeaseOutage keeps a client from renewing a lease for longer than its TTL, which may be up to ten minutes.
+	// LeaseOutage keeps a client from renewing a lease until the lease expires. It applies to TTLs of up to ten
+	// minutes.
 	LeaseOutage Kind = "lease-outage"
-	// Compaction advances the revision and compacts the store, so that a client misses history. It happens while a
-	// watching client is disconnected, or just before a read of an old revision. It can also cause a watch event to
-	// arrive without its PrevKv.
+	// Compaction advances the revision and compacts the store so that a client misses part of the history. It happens
+	// while a watching client is disconnected or just before a read at an old revision. It can also cause a watch event
+	// to arrive without its PrevKv.
 	Compaction Kind = "compaction"
-	// TokenExpiry makes one member, or all members, reject the authentication tokens that were issued so far. It
-	// happens only if a client has logged in.
+	// TokenExpiry makes one member or all of them reject previously issued auth tokens. It happens only if a client has
+	// logged in.
 	TokenExpiry Kind = "token-expiry"
-	// StartupOutage is a crash, a pause, a partition or a loss of quorum that is already in progress when the program
+	// StartupOutage is a crash, pause, partition, or loss of quorum that's already in progress when the program
 	// connects.
 	StartupOutage Kind = "startup-outage"
 )
 
 // Faults that affect a single request or watch.
 const (
-	// LostResponse lets a request take effect, but its client gets an error.
+	// LostResponse lets a request take effect but returns an error to its client.
 	LostResponse Kind = "lost-response"
-	// LostRequest drops a request. Its client gets the same error as after LostResponse.
+	// LostRequest drops a request. Its client receives the same error as with LostResponse.
 	LostRequest Kind = "lost-request"
 	// SlowResponse delays the response to a request.
 	SlowResponse Kind = "slow-response"
-	// LateWrite lets a write take effect after its client has given up on it, and has perhaps sent further requests.
+	// LateWrite lets a write take effect after its client has given up on it and possibly sent other requests.
 	LateWrite Kind = "late-write"
-	// WatchGap delays the creation of a watch, so that the store changes between a client's read and the start of its
-	// watch. The revisions in between may also be compacted, unless Compaction is turned off.
+	// WatchGap delays the creation of a watch so that the store changes between a client's read and the start of its
+	// watch. Unless Compaction is turned off, the revisions in between might also be compacted.
 	WatchGap Kind = "watch-gap"
-	// WatchLag delays the events of a watch. The delayed events arrive in a single response, or in several responses
-	// with the same header.
+	// WatchLag delays a watch's events, which then arrive in a single response or in several with the same header.
 	WatchLag Kind = "watch-lag"
 )
 
-// Faults of the program under test.
+// Faults that affect the program under test.
 const (
-	// ProgramCrash kills a function that runs in etcdtest's Cluster.Process, and starts it again.
+	// ProgramCrash kills and restarts a function running in etcdtest's Cluster.Process.
 	ProgramCrash Kind = "program-crash"
-	// ProgramPause suspends a goroutine just before it sends a request or accesses an etcdtest.Lock, until its leases
-	// have expired. A long garbage collection can have this effect. Turning off LeaseOutage also turns it off.
+	// ProgramPause suspends a goroutine until its leases have expired, as a long garbage collection might. It does so
+	// just before the goroutine sends a request or accesses an etcdtest.Lock or, in an aimed run, just after a
+	// response. Turning off LeaseOutage also turns it off.
 	ProgramPause Kind = "program-pause"
 )
 
@@ -85,42 +86,42 @@ const (
 const (
 	// KeyDeletion deletes a key whose lease is still valid, as an operator might.
 	KeyDeletion Kind = "key-deletion"
-	// Restore restarts the cluster from a recent backup. Later writes are lost, and the revision goes back.
+	// Restore restarts the cluster from a recent backup. Later writes are lost, and the revision goes backward.
 	Restore Kind = "restore"
-	// Wipe restarts the cluster without keys, leases and users.
+	// Wipe restarts the cluster with no keys, leases, or users.
 	Wipe Kind = "wipe"
-	// Replacement replaces one member, or all members, with members at new addresses. An old member keeps running for
-	// 40 seconds beside its successor. A client must learn the new address in that time, for example through clientv3's
-	// AutoSyncInterval.
+	// Replacement replaces one member or all of them with members at new addresses. Each old member keeps running
+	// alongside its successor for 40 seconds, and clients must learn the new address in that time, for example through
+	// clientv3's AutoSyncInterval.
 	Replacement Kind = "replacement"
-	// Overload refuses a write because of too many requests, or a full database.
+	// Overload refuses a write because there are too many requests or the database is full.
 	Overload Kind = "overload"
 )
 
 // Permanent faults, which never heal by themselves. The program must recover by moving to another member or connection.
-// A seed has at most one such fault. To keep recovery possible, a member stays faulty only while the other members have
-// a quorum, and every client has dialed one of those members.
+// A random run has at most one such fault. To keep recovery possible, a member stays faulty only as long as the other
+// members have a quorum and every client has dialed one of them.
 const (
 	// SilentMember makes a member unreachable without closing its connections. A client needs gRPC keep-alives to
 	// notice that the member is gone.
 	SilentMember Kind = "silent-member"
-	// IsolatedMember partitions a member from its peers, while clients can still reach it. A watch at that member
-	// receives no more events, and reports an error only if it uses clientv3.WithRequireLeader. The client's
-	// round-robin balancer keeps sending requests to the member, so the program must retry each request individually.
-	// Aimed runs isolate the member that serves each watch without that option.
+	// IsolatedMember cuts a member off from its peers but not from clients. A watch on that member stops receiving
+	// events and reports an error only if it uses clientv3.WithRequireLeader. Because the client's round-robin balancer
+	// keeps sending requests to the member, the program must retry each request individually. Aimed runs try this fault
+	// on each watch that doesn't use WithRequireLeader.
 	IsolatedMember Kind = "isolated-member"
-	// DeadConnection drops all data on a client's existing connections, without closing them. New connections work. The
-	// client needs gRPC keep-alives to notice that it must reconnect.
+	// DeadConnection drops all data on a client's existing connections without closing them. New connections work, but
+	// the client needs gRPC keep-alives to notice that it must reconnect.
 	DeadConnection Kind = "dead-connection"
 )
 
-// Permanent returns the kinds of faults that never heal by themselves.
+// Permanent returns the fault kinds that never heal by themselves.
 func Permanent() []Kind { return []Kind{SilentMember, IsolatedMember, DeadConnection} }
 
-// OnRequest returns the kinds of faults that are off by default.
+// OnRequest returns the fault kinds that are off by default.
 func OnRequest() []Kind { return []Kind{KeyDeletion, Restore, Wipe, Replacement, Overload} }
 
-// Kinds returns all kinds of faults.
+// Kinds returns all fault kinds.
 func Kinds() []Kind {
 	return slices.Concat([]Kind{
 		Partition, Crash, Pause, SlowDisk, Transfer, QuorumLoss, Disconnect, ClientPartition, LeaseOutage, Compaction,
@@ -129,10 +130,10 @@ func Kinds() []Kind {
 	}, Permanent(), OnRequest())
 }
 
-// Set is a set of kinds: the default ones and those in With, except for those in Without.
+// Set is a set of fault kinds. It contains the default kinds plus those in With, minus those in Without.
 type Set struct{ With, Without []Kind }
 
-// Has reports whether faults of a kind may happen.
+// Has reports whether faults of kind k are turned on.
 func (s Set) Has(k Kind) bool {
 	switch {
 	case slices.Contains(s.Without, k):
@@ -147,10 +148,10 @@ func (s Set) Has(k Kind) bool {
 	return !slices.Contains(OnRequest(), k)
 }
 
-// IsEmpty reports whether no fault may happen.
+// IsEmpty reports whether every kind is turned off.
 func (s Set) IsEmpty() bool { return !slices.ContainsFunc(Kinds(), s.Has) }
 
-// Validate returns the error of ParseKind if s names a kind that does not exist.
+// Validate returns an error from [ParseKind] if s names a kind that doesn't exist.
 func (s Set) Validate() error {
 	for _, k := range slices.Concat(s.With, s.Without) {
 		if _, err := ParseKind(string(k)); err != nil {
@@ -160,7 +161,7 @@ func (s Set) Validate() error {
 	return nil
 }
 
-// ParseKind returns the kind with the given name, or an error that lists the names.
+// ParseKind returns the kind with the given name, or an error that lists the valid names.
 func ParseKind(name string) (Kind, error) {
 	if !slices.Contains(Kinds(), Kind(name)) {
 		return "", fmt.Errorf("there is no kind of fault %q: expected one of %v", name, Kinds())

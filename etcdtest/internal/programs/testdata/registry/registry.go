@@ -17,7 +17,7 @@ type Node struct {
 	Live atomic.Int64 // the number of registered nodes, as far as this node knows
 }
 
-// Run registers the node and counts the live nodes, until ctx is canceled.
+// Run registers the node and counts the live nodes until ctx is canceled.
 func (n *Node) Run(ctx context.Context, client *clientv3.Client) {
 	ctx = clientv3.WithRequireLeader(ctx)
 	go retry(ctx, func() error { return register(ctx, client) })

@@ -11,7 +11,7 @@ import (
 	"github.com/castaway-kv/castaway/etcdtest"
 )
 
-// book books a seat, and returns false if it is taken. It retries until it gets a response.
+// book reserves a seat, retrying until it receives a response. It returns false if the seat is taken.
 func book(ctx context.Context, client *clientv3.Client, seat string) bool {
 	for {
 		r, err := client.Txn(ctx).

@@ -26,7 +26,7 @@ func TestRegistry(t *testing.T) {
 			})
 		}
 
-		// 2. Let the faults happen, and let abandoned leases expire.
+		// 2. Let the faults happen, then wait for abandoned leases to expire.
 		cluster.WaitForFaults()
 		time.Sleep(30 * time.Second)
 
