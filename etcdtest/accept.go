@@ -26,13 +26,13 @@ import (
 func Accept(reason, message string, causes ...Fault) Option {
 	return func(s *settings) error {
 		if strings.TrimSpace(reason) == "" || strings.Trim(singleLine(message), "* ") == "" {
-			return errors.New("the option Accept: expected a reason, and a part of the failure's message")
+			return errors.New("the Accept option needs a reason and part of the failure message")
 		}
 
 		a := acceptance{reason: reason, pattern: pattern(singleLine(message))}
 		for _, f := range causes {
 			if err := aim.Filter(f).Validate(); err != nil {
-				return fmt.Errorf("the option Accept: %w", err)
+				return fmt.Errorf("invalid Accept option: %w", err)
 			}
 			a.causes = append(a.causes, aim.Filter(f))
 		}
@@ -133,7 +133,7 @@ func (r *runner) logAcceptances() {
 	for _, known := range r.settings.accepted {
 		use := r.useOf(known, runs)
 		if use.first != nil {
-			gotest.Announce(r.t, use.format(known)+"To repeat it: "+r.commandFor(seedtest.Unshrunk(use.first)))
+			gotest.Announce(r.t, use.format(known)+"To reproduce: "+r.commandFor(seedtest.Unshrunk(use.first)))
 		}
 		for _, warning := range r.warningsAbout(known, use) {
 			gotest.Announce(r.t, "etcdtest: warning: "+warning)

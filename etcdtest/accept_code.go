@@ -91,7 +91,7 @@ func (r *runner) acceptanceCode(runs []*result) (code string) {
 		code += "),\n"
 	}
 	if n := len(findings) - maxOptions; n > 0 {
-		code += fmt.Sprintf("// This list lacks %s. Replace the words that vary with *.\n", english.Count(n, "message"))
+		code += fmt.Sprintf("// This list omits %s. Replace the words that vary with *.\n", english.Count(n, "message"))
 	}
 	return code
 }

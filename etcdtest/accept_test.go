@@ -282,7 +282,7 @@ func init() {
 				}
 			},
 			options: options{etcdtest.Seeds(10), etcdtest.Accept("see #1", "session is lost", expiry)},
-			want:    []string{"accepted .* random runs", "Not tested: .*accepts"}, slow: true,
+			want:    []string{"accepted .* random runs", "Not tested: .*Accept option allows"}, slow: true,
 		},
 		"two-lines": {
 			test: savesBoth(func(t *testing.T, what string) {
@@ -326,7 +326,7 @@ func init() {
 			test: putOnce, options: options{etcdtest.Accept("", "not saved")}, fails: true, want: []string{"expected a reason"},
 		},
 		"everything": {
-			test: putOnce, options: options{etcdtest.Accept("see #1", "*")}, fails: true, want: []string{"expected a reason, and a part"},
+			test: putOnce, options: options{etcdtest.Accept("see #1", "*")}, fails: true, want: []string{"needs a reason and part"},
 		},
 	} {
 		s.aims = true

@@ -22,13 +22,13 @@ import (
 
 var (
 	aimedFlag = flag.Uint("castaway.aimed", 0,
-		"etcdtest: aim faults at requests in up to `n` runs; 0 runs only seeds (default: set by the test)")
+		"etcdtest: perform up to `n` aimed runs, or only random runs if n is 0 (default: set by the test)")
 	onlyFlag aim.Filters
 )
 
 func init() {
 	flag.Var(&onlyFlag, "castaway.only",
-		"etcdtest: inject only these `faults`, copied from a report, like etcdtest.Only")
+		"etcdtest: inject only these `faults`, as etcdtest.Only does; copy the value from a failure report")
 }
 
 const defaultAimedRuns = 200
@@ -192,7 +192,7 @@ func (a *aimedSearch) runBatch(plans []aim.Plan) {
 func (a *aimedSearch) noteWarning(x *result) {
 	if a.warning == "" && x.Warning != "" {
 		command := a.runner.commandFor(seedtest.Unshrunk(x))
-		a.warning = "Passed with a warning: " + x.Warning + "\nTo repeat it: " + command
+		a.warning = "Passed with a warning: " + x.Warning + "\nTo reproduce: " + command
 	}
 }
 
@@ -205,7 +205,7 @@ func (a *aimedSearch) formatLongWait(x *result) string {
 	if control := a.runner.spawn(task{Plan: &aim.Plan{Wait: x.aimed.Waited}}, nil); !control.FailsLike(&x.Outcome) {
 		return ""
 	}
-	return fmt.Sprintf("It also fails without faults, if WaitForFaults takes as long (%v).\n",
+	return fmt.Sprintf("It also fails without faults when WaitForFaults waits just as long (%v).\n",
 		x.aimed.Waited.Round(time.Second))
 }
 
@@ -228,7 +228,7 @@ func (a *aimedSearch) reportFailures() {
 	groups := groupFailures(a.failures)
 	if len(groups) == 0 {
 		x := a.failures[0]
-		r.t.Errorf("etcdtest: there is no verdict: %s\n%s%sTo repeat it: %s",
+		r.t.Errorf("etcdtest: there is no verdict: %s\n%s%sTo reproduce: %s",
 			x.Reason, seedtest.Unshrunk(x), x.output, r.commandFor(seedtest.Unshrunk(x)))
 	}
 	for i, group := range groups {
@@ -236,7 +236,7 @@ func (a *aimedSearch) reportFailures() {
 			r.printHeading(groups, i, english.Count(a.runs, "aimed run"))
 		}
 		if i >= maxReports {
-			r.print("To repeat it: " + r.commandFor(seedtest.Unshrunk(group[0])) + "\n")
+			r.print("To reproduce: " + r.commandFor(seedtest.Unshrunk(group[0])) + "\n")
 			continue
 		}
 
@@ -270,7 +270,7 @@ func (r *runner) logPass(seeds string) {
 	case a.Search == nil && isRegressionTest:
 		r.t.Error("etcdtest: nothing was tested: " + cmp.Or(a.obstacle, "the test ends the faults before any request"))
 	case a.obstacle != "":
-		gotest.Announce(r.t, "etcdtest: warning: no faults were aimed: "+a.obstacle)
+		gotest.Announce(r.t, "etcdtest: warning: there were no aimed runs: "+a.obstacle)
 	case a.Search == nil:
 	case isRegressionTest && a.Passed() == 0 && !slices.ContainsFunc(a.accepted, hasAllFaults):
 		r.t.Error("etcdtest: nothing was tested: " + a.ExplainMiss())
@@ -284,8 +284,8 @@ func (r *runner) logPass(seeds string) {
 		}
 	}
 	if r.longLease != "" && r.settings.kinds.Has(faults.LeaseOutage) && !isRegressionTest {
-		gotest.Announce(r.t, fmt.Sprintf("etcdtest: warning: the expiry of a lease of %s was not tested, because no "+
-			"fault outlasts a TTL of more than %v. Use a shorter one in this test.", r.longLease, outcome.MaxTTL))
+		gotest.Announce(r.t, fmt.Sprintf("etcdtest: warning: the expiry of a lease of %s was not tested because no "+
+			"fault can expire a lease longer than %v. Use a shorter TTL in this test.", r.longLease, outcome.MaxTTL))
 	}
 	if seeds != "" {
 		r.t.Log("etcdtest: " + seeds)

@@ -245,7 +245,7 @@ func init() {
 		"periodic-fixed": {
 			test: periodicClaim, flags: []string{"-fixed"}, slow: true,
 			options: options{etcdtest.Accept("the test counts periods", "too many runs")},
-			want:    []string{"Never hit: get report .* only after the end", `ok +known +txn run/\*`, "accepted"},
+			want:    []string{"No fault was tested at get report .* only after the faults have ended", `ok +known +txn run/\*`, "accepted"},
 		},
 		"gives-up": {
 			test: givesUp, fails: true, slow: true, readsStacks: true, options: options{etcdtest.Timeout(5 * time.Minute)},
@@ -266,12 +266,12 @@ func init() {
 		},
 		"budget": {
 			test: manySites, options: options{etcdtest.AimedRuns(17)},
-			want: []string{"17 aimed runs passed", `Never hit: get \* .*budget`, `Skipped \d+ aimed runs`}, unwanted: "Never hit: put",
+			want: []string{"17 aimed runs passed", `No fault was tested at get \* .*budget`, `Skipped \d+ aimed runs`}, unwanted: "No fault was tested at put",
 		},
 
 		"works-after-crash": {
 			test: worksElsewhere(false), options: crashes, fails: true, readsStacks: true,
-			want: []string{"program fails:\n.*two are working", crashMayBeCause + `.*kept running at aim_test.go:\d+`, "To keep it"},
+			want: []string{"program fails:\n.*two are working", crashMayBeCause + `.*kept running at aim_test.go:\d+`, "To add a regression test"},
 		},
 		"works-through-touch": {test: worksElsewhere(true), options: crashes},
 		"registers-twice": {
@@ -292,7 +292,7 @@ func init() {
 			},
 		},
 		"fails-after-its-crash": {
-			options: crashes, fails: true, want: []string{crashMayBeCause + ".*crashed process has failed the test"},
+			options: crashes, fails: true, want: []string{crashMayBeCause + ".*crashed process failed the test"},
 			test: func(t *testing.T, cluster *etcdtest.Cluster) {
 				cluster.Process(func(client *clientv3.Client) {
 					done := make(chan bool)
@@ -362,7 +362,7 @@ func init() {
 		},
 		"seeded-runtime": {
 			rebuilds: true, flags: []string{"-castaway.rebuild"}, options: options{etcdtest.Seeds(10)},
-			fails: true, want: []string{`in \d of 10 seeds`}, unwanted: "not deterministic",
+			fails: true, want: []string{`in \d of 10 random runs`}, unwanted: "not deterministic",
 			test: func(t *testing.T, cluster *etcdtest.Cluster) {
 				putWithoutFaults(t, cluster)
 				if rand.N(2) == 0 {

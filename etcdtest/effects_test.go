@@ -204,9 +204,9 @@ func init() {
 			test: followsKey(false, false), options: isolates, fails: true,
 			want: []string{"is silent", "only=isolated-member:watch:"},
 		},
-		"watch-requires-leader": {test: followsKey(true, false), options: isolates, unwanted: "Never hit"},
+		"watch-requires-leader": {test: followsKey(true, false), options: isolates, unwanted: "No fault was tested at"},
 		"watch-at-only-endpoint": {
-			test: followsKey(false, true), options: isolates, want: []string{"can't do without the member"},
+			test: followsKey(false, true), options: isolates, want: []string{"couldn't recover without the member"},
 		},
 		"pause-between-requests": {
 			test: goesOnWithoutLease, options: options{only(faults.ProgramPause, faults.LeaseOutage)}, fails: true,
@@ -233,7 +233,7 @@ func init() {
 		"brief-lease": {test: holdsBriefly, options: options{expiresAtWrites}, want: []string{`ok +put k`}},
 		"lease-of-another-renewer": {
 			options: options{only(faults.LeaseOutage)},
-			want:    []string{"warning: No aimed run tested lease-outage, because a lease did not expire"},
+			want:    []string{"warning: No aimed run tested lease-outage because a lease did not expire"},
 			test: func(t *testing.T, cluster *etcdtest.Cluster) {
 				client := cluster.Client()
 				lease := retry(func() (*clientv3.LeaseGrantResponse, error) { return client.Grant(t.Context(), 10) })
@@ -265,11 +265,11 @@ func init() {
 		},
 		"no-write": {
 			test: watchesFromNow(5 * time.Minute), options: options{only(faults.WatchGap, faults.Compaction)},
-			want: []string{`ok +NO +watch k`, "because no write to the watched keys fell into the gap"},
+			want: []string{`ok +NO +watch k`, "because the watched keys were not written during the gap"},
 		},
 		"brief-watch": {
 			options: options{only(faults.Compaction, faults.LostRequest)},
-			want:    []string{"Never hit: watch k .*: the watch or the read did not fail because of the compaction"},
+			want:    []string{"No fault was tested at watch k .* because the compaction didn't make the watch or read fail"},
 			test: func(t *testing.T, cluster *etcdtest.Cluster) {
 				ctx, cancel := context.WithTimeout(t.Context(), 500*time.Millisecond)
 				defer cancel()
@@ -279,7 +279,7 @@ func init() {
 		},
 		"stops-later": {
 			fails: true, options: options{only(faults.LongOutage, faults.LeaseOutage, faults.QuorumLoss)},
-			want: []string{"it has stopped", `also fails without faults, if WaitForFaults takes as long \(10m`},
+			want: []string{"it has stopped", `also fails without faults when WaitForFaults waits just as long \(10m`},
 			test: func(t *testing.T, cluster *etcdtest.Cluster) {
 				ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
 				defer cancel()

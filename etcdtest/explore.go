@@ -17,13 +17,13 @@ import (
 
 var (
 	maxSchedulesFlag = flag.Uint("castaway.max-schedules", 0,
-		"etcdtest: stop Explore after `n` schedules, or orders of requests and faults (default: set by the test)")
+		"etcdtest: stop Explore after trying `n` schedules (default: set by the test)")
 	scheduleFlag explore.Schedule
 )
 
 func init() {
 	flag.Var(&scheduleFlag, "castaway.schedule",
-		"etcdtest: make Explore repeat only this `schedule`; copy it from the report of a failure")
+		"etcdtest: make Explore run only this `schedule`; copy the value from a failure report")
 }
 
 // Explore calls test once for each schedule. A schedule is one possible order of the clients' requests and watch
@@ -137,7 +137,8 @@ func (e *explorer) chooseBatchSize() {
 	}
 
 	e.maxBatch = 1
-	e.t.Log("etcdtest: a second run in the same process differs, so each schedule needs its own. That is slower.")
+	e.t.Log("etcdtest: the test behaves differently when it runs twice in one process, " +
+		"so each schedule will use its own process, which is slower.")
 }
 
 // usual returns the trace of a schedule in the usual order of goroutines, given that of one run, or else a further run
@@ -213,7 +214,7 @@ func (e *explorer) runRounds(workers int, run func([]explore.Schedule) *result) 
 			return true
 		}
 		if deadline, ok := e.t.Deadline(); ok && time.Until(deadline) < 3*elapsed && !s.IsComplete() {
-			e.t.Fatal("etcdtest: raise -timeout, or use fewer schedules. So far: " + e.formatPass())
+			e.t.Fatal("etcdtest: ran out of time: raise -timeout or use fewer schedules. So far: " + e.formatPass())
 		}
 		if time.Since(reported) >= 10*time.Second {
 			reported = time.Now()

@@ -18,11 +18,12 @@ func (e *explorer) conclude() {
 	bounds := e.settings.bounds()
 	switch {
 	case s.Diverged > 0:
-		e.t.Errorf("etcdtest: there is no verdict: in %d of %d schedules, the program did not repeat what it did in "+
-			"the same steps before. No other schedule failed.\n%s",
+		e.t.Errorf("etcdtest: there is no verdict: in %d of %d schedules, the program behaved differently when "+
+			"the same steps were repeated. No other schedule failed.\n%s",
 			s.Diverged, s.Finished, e.findDivergence(s.FirstDiverged))
 	case !s.HasChoices():
-		e.t.Error("etcdtest: nothing was explored: there is one schedule. Allow faults, or run clients concurrently")
+		e.t.Error("etcdtest: nothing was explored: there is only one schedule. " +
+			"Allow faults or run clients concurrently")
 	case !s.IsComplete():
 		advice := " To get further, use fewer requests or a higher -castaway.max-schedules."
 		if bounds.Delay > 0 {
@@ -59,7 +60,7 @@ func (e *explorer) reportFailures() {
 		if i < maxReports {
 			report(group[0])
 		} else {
-			e.print("To repeat it: " + e.commandFor(group[0].schedule) + "\n")
+			e.print("To reproduce: " + e.commandFor(group[0].schedule) + "\n")
 		}
 	}
 }
@@ -77,9 +78,10 @@ func (e *explorer) reportReplay(x *result) {
 	case x.Verdict != seedtest.Passed:
 		e.reportSchedule("this schedule", scheduleFlag, x)
 	case x.traces[0].HasDiverged:
-		e.t.Errorf("etcdtest: there is no verdict: the program has no schedule %v. Has it changed?", scheduleFlag)
+		e.t.Errorf("etcdtest: there is no verdict: schedule %v doesn't fit the program. Has the code changed?",
+			scheduleFlag)
 	default:
-		gotest.Announce(e.t, fmt.Sprintf("etcdtest: the schedule %v passed; no other was tried.", scheduleFlag))
+		gotest.Announce(e.t, fmt.Sprintf("etcdtest: schedule %v passed; no others were tried.", scheduleFlag))
 	}
 }
 
@@ -102,7 +104,7 @@ func (e *explorer) findDivergence(schedule explore.Schedule) (text string) {
 	for i := 0; i < 20 && text == ""; i++ {
 		text = describeDivergence(first, lines())
 	}
-	return cmp.Or(text, "Does it have global state, or depend on the order of goroutines, a map or a select?")
+	return cmp.Or(text, "Does it have global state or depend on goroutine order, map order, or a select?")
 }
 
 // reportSchedule fails the test with the steps of a schedule that has had the result first.
@@ -111,7 +113,7 @@ func (e *explorer) reportSchedule(name string, schedule explore.Schedule, first 
 	x := e.describe(schedule)
 	var note string
 	if x.isInterruptedBy(cutOff) && !first.isInterruptedBy(cutOff) {
-		note = "Its steps need a rerun, but " + cutOffText + ".\n"
+		note = "Listing the steps takes another run, but " + cutOffText + ".\n"
 	}
 	if x.isInterruptedBy(unreached) || x.isInterruptedBy(cutOff) { // unreached: the test only works in this process
 		x = first
@@ -130,14 +132,14 @@ func (e *explorer) reportSchedule(name string, schedule explore.Schedule, first 
 	}
 	switch {
 	case x.Verdict != first.Verdict:
-		page.Verdict = fmt.Sprintf("There is no verdict: %s does not repeat (first: %v; alone: %v). Does the program "+
-			"have global state, or depend on the order of goroutines? The first time:",
+		page.Verdict = fmt.Sprintf("There is no verdict: %s did not reproduce (first run: %v; rerun: %v). Does the "+
+			"program have global state or depend on goroutine order? The first run reported:",
 			name, first.Verdict, x.Verdict)
 		page.Output = first.formatFailures()
 		page.Log = first.output
 		page.Steps, page.Hazard = nil, nil // they describe the other run
 	case x.Verdict != seedtest.Failed:
-		page.Verdict = "There is no verdict, because of " + name + ":"
+		page.Verdict = "There is no verdict because of " + name + ":"
 	}
 
 	e.print(publish(e.t, page, ""))

@@ -212,7 +212,7 @@ var exploredSubjects = map[string]subject{
 	}},
 	"limit": {
 		test: addTwice(programs.Add, false), flags: []string{"-castaway.max-schedules=20", "-castaway.shard=1/2"},
-		want: []string{"warning: 20 schedules of shard 1/2 .* complete only up to 1 deviation "},
+		want: []string{"warning: 20 schedules in shard 1/2 .* complete only up to 1 deviation "},
 	},
 	"budget": {test: addTwice(programs.Add, false), flags: []string{"-castaway.for=1ns"}, want: []string{"warning: 1 schedule "}},
 	"retried-unlock": {
@@ -345,7 +345,7 @@ var exploredSubjects = map[string]subject{
 		}
 		set(t, client, "k", "")
 	}},
-	"extra-shard": {test: putOnce, flags: []string{"-castaway.shard=50/99"}, want: []string{"All [2-9] schedules of shard"}},
+	"extra-shard": {test: putOnce, flags: []string{"-castaway.shard=50/99"}, want: []string{"All [2-9] schedules in shard"}},
 	"two-faults": {quickOptions: fewerFaults, options: []etcdtest.Option{etcdtest.MaxFaults(2)}, fails: true, test: func(t *testing.T, cluster *etcdtest.Cluster) {
 		client := cluster.Client()
 		if put(t, client) == nil {
@@ -381,7 +381,7 @@ var exploredSubjects = map[string]subject{
 	"order-in-memory": {
 		test: readInOrder, options: append([]etcdtest.Option{etcdtest.WithoutReduction()}, onlyOrders...), fails: true,
 	},
-	"spin-lock": {options: onlyOrders, want: []string{"All ", "A client polls"}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
+	"spin-lock": {options: onlyOrders, want: []string{"All ", "A polling client"}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
 		reader, writer := cluster.Client(), cluster.Client()
 		concurrently(func() {
 			for value := ""; value == ""; value, _ = get(t, reader, "ready") {
@@ -413,7 +413,7 @@ var exploredSubjects = map[string]subject{
 			t.Error(r)
 		}
 	}},
-	"library": {options: []etcdtest.Option{etcdtest.Without(faults.LostRequest), etcdtest.MaxDelay(0)}, want: []string{"warning: the program draws random"}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
+	"library": {options: []etcdtest.Option{etcdtest.Without(faults.LostRequest), etcdtest.MaxDelay(0)}, want: []string{"warning: the program uses random"}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
 		client, err := clientv3.New(clientv3.Config{
 			Endpoints: cluster.Endpoints(), Username: "anna", Password: "secret", RejectOldCluster: true,
 			DialTimeout: time.Second, DialOptions: []grpc.DialOption{grpc.WithBlock()}, Logger: zap.NewNop(), //nolint:staticcheck // as many do
@@ -428,7 +428,7 @@ var exploredSubjects = map[string]subject{
 		}
 	}},
 	"global-state": {
-		want: []string{"each schedule needs its own", "All "}, options: []etcdtest.Option{etcdtest.MaxDelay(0)},
+		want: []string{"each schedule will use its own process", "All "}, options: []etcdtest.Option{etcdtest.MaxDelay(0)},
 		test: putTwice(func(*testing.T, *etcdtest.Cluster) {
 			if schedulesSeen.Add(1) > 1 {
 				panic("it is registered twice")
@@ -444,7 +444,7 @@ var exploredSubjects = map[string]subject{
 			}
 		},
 	},
-	"panics": {fails: true, readsStacks: true, want: []string{"panic: ", "broken connection; but it was executed"}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
+	"panics": {fails: true, readsStacks: true, want: []string{"panic: ", "broken connection, but it was executed"}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
 		r, _ := cluster.Client().Put(t.Context(), "k", "v")
 		t.Log(r.Header.Revision)
 	}},
@@ -464,7 +464,7 @@ var exploredSubjects = map[string]subject{
 		}
 	}},
 	"stale-schedule": {
-		test: putOnce, flags: []string{"-castaway.schedule=7:1"}, fails: true, want: []string{noVerdict, "Has it changed"},
+		test: putOnce, flags: []string{"-castaway.schedule=7:1"}, fails: true, want: []string{noVerdict, "Has the code changed"},
 	},
 	"polls-forever": {fails: true, slow: true, want: []string{noVerdict, "polls or retries forever", "more times until"}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
 		for client := cluster.Client(); ; {
@@ -561,7 +561,7 @@ var exploredSubjects = map[string]subject{
 			t.Error("the request is lost")
 		}
 	}},
-	"beyond-the-bounds": {options: []etcdtest.Option{etcdtest.With(faults.Wipe)}, want: []string{"warning: a request has a deadline", "warning: .*wipe, which needs Run"}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
+	"beyond-the-bounds": {options: []etcdtest.Option{etcdtest.With(faults.Wipe)}, want: []string{"warning: a request has a deadline", "warning: .*can't inject wipe faults; use Run"}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Hour)
 		defer cancel()
 		_, _ = cluster.Client().Get(ctx, "k")
@@ -588,7 +588,7 @@ func TestReplay(t *testing.T) {
 		child.Env = append(child.Env, "TMPDIR="+t.TempDir())
 		out, _ := child.CombinedOutput()
 		_, steps, _ = strings.Cut(string(out), "What happened")
-		steps, rest, _ = strings.Cut(steps, "To see it: ")
+		steps, rest, _ = strings.Cut(steps, "HTML report: ")
 		return steps, rest
 	}
 

@@ -89,5 +89,5 @@ func (r *runner) announceHazards() {
 }
 
 func formatHazardWarning(h steps.Hazard, command string) string {
-	return "etcdtest: warning: " + h.String() + "To repeat it: " + command
+	return "etcdtest: warning: " + h.String() + "To reproduce: " + command
 }

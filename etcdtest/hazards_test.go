@@ -91,7 +91,7 @@ func init() {
 		},
 		"warning": {
 			aims: true, options: pause, test: lockedCounter(false, func(*testing.T) {}),
-			want: []string{`warning: c\d wrote n without a compare.*\n(.*\n){4,6} *To repeat it: go test .*-castaway.only=`},
+			want: []string{`warning: c\d wrote n without a compare.*\n(.*\n){4,6} *To reproduce: go test .*-castaway.only=`},
 		},
 		"fenced": {aims: true, options: pause, test: lockedCounter(true, fail), unwanted: "without a compare"},
 		"routine": {
@@ -158,7 +158,7 @@ func TestBriefReport(t *testing.T) {
 	child := subjectCommand("hazard-failure")
 	child.Env = append(child.Env, "TMPDIR="+t.TempDir())
 	out, _ := child.CombinedOutput()
-	brief := regexp.MustCompile(unfencedWrite + `(?s).*add -v.*To see it: (\S+).*To repeat it: .*etcdtest.Accept\(`)
+	brief := regexp.MustCompile(unfencedWrite + `(?s).*add -v.*HTML report: (\S+).*To reproduce: .*etcdtest.Accept\(`)
 	match := brief.FindStringSubmatch(string(out))
 	if match == nil || strings.Contains(string(out), "What happened") {
 		t.Fatalf("the report is not brief:\n%s", out)

@@ -123,14 +123,14 @@ func (x *result) formatImitation() string {
 	var observation, remedy string
 	switch i := x.imitation; {
 	case x.hasFailedToRestart():
-		observation = "a Process did not start again, and global variables survive its restart"
-		remedy = "register handlers, flags and metrics before Process, or with a sync.Once"
+		observation = "a Process failed to restart, and global variables keep their values across restarts"
+		remedy = "register handlers, flags, and metrics before Process or with a sync.Once"
 	case x.deadMutexWait != "":
 		observation = "a goroutine waits at " + x.deadMutexWait + " for a mutex that a crashed process holds"
 		remedy = "create the mutex inside Process, or unlock it with defer"
 	case i.FailedInDeadProcess:
-		observation = "a goroutine of a crashed process has failed the test"
-		remedy = "check from outside Process, and only its latest instance"
+		observation = "a goroutine of a crashed process failed the test"
+		remedy = "make your checks from outside Process, and only on its latest instance"
 	case len(i.Survivors) > 0:
 		observation = "a goroutine of a crashed process kept running at " + formatFew(i.Survivors)
 		remedy = keepStateInside

@@ -133,7 +133,7 @@ func (x *result) addRecords(records []record) (last stop, hasTestFailed bool) {
 	return last, hasTestFailed
 }
 
-const cutOffText = "the timeout of go test left too little time: raise -timeout"
+const cutOffText = "go test was about to time out: raise -timeout"
 
 // explainStop returns why the run stopped, given the last stop that the child recorded. It adds the failures that
 // only the output or the exit status shows.
@@ -189,12 +189,12 @@ func (x *result) explainPanic(p goruntime.Panic) stop {
 	x.frames = append(x.frames, p.Goroutine.Frames...)
 	switch {
 	case p.IsForbiddenInBubble():
-		return stop{stalled, "the test calls a method of testing.T that virtual time lacks (" + p.Message +
+		return stop{stalled, "the test calls a testing.T method that isn't allowed in virtual time (" + p.Message +
 			"); call t.Run and t.Parallel around Run or Explore, not inside"}
 	case p.Message == "wait already in progress" && x.isSchedule:
 		return stop{undecided, "the test calls synctest.Wait, which Explore needs for itself; sleep instead"}
 	case x.task.Unwinds && p.Goroutine.Calls("runtime.Goexit"):
-		return stop{undecided, "a crashed process held a mutex, and its deferred calls failed to release that (" +
+		return stop{undecided, "a crashed process held a mutex, and its deferred calls failed to release it (" +
 			p.Message + "). Create the mutex inside Process"}
 	case p.CrossesBubble(): // for example, a goroutine from init has used a channel of the bubble
 		return stop{stalled, describeCrossing(p)}

@@ -82,7 +82,7 @@ var failuresWithNew = map[string]struct {
 			cluster.Do("disk S1 slow 2")
 			failAfterRequests(t, cluster.Client())
 		},
-		want: `(?s)c1: put a .*c1: get z .*To see it: `, hasReport: true,
+		want: `(?s)c1: put a .*c1: get z .*HTML report: `, hasReport: true,
 	},
 	"inside-run": {
 		test: func(t *testing.T) {

@@ -137,7 +137,7 @@ func Only(list ...Fault) Option {
 			s.only = append(s.only, aim.Filter(f))
 		}
 		if err := s.only.Validate(); err != nil {
-			return fmt.Errorf("the option Only: %w", err)
+			return fmt.Errorf("invalid Only option: %w", err)
 		}
 		return nil
 	}

@@ -77,7 +77,7 @@ func init() {
 		"mutex": {rebuilds: true, test: addUnder(func() sync.Locker { return new(sync.Mutex) })},
 		"read-lock": {
 			rebuilds: true, test: addUnder(func() sync.Locker { return new(sync.RWMutex).RLocker() }),
-			fails: true, want: []string{"an update is lost", "To repeat it: .* -castaway.rebuild"},
+			fails: true, want: []string{"an update is lost", "To reproduce: .* -castaway.rebuild"},
 		},
 		"mutex-left-locked": {rebuilds: true, test: func(t *testing.T, cluster *etcdtest.Cluster) {
 			began := time.Now()
@@ -209,7 +209,7 @@ func init() {
 	}
 	subjects["explore-listener"] = subject{
 		explores: true, slow: true, readsStacks: true, fails: true,
-		want: []string{noVerdict, `real network at ordinary_test.go:\d+ .*httptest.NewServer.*Use one in memory`},
+		want: []string{noVerdict, `real network at ordinary_test.go:\d+ .*httptest.NewServer.*Use an in-memory one`},
 		test: putTwice(func(*testing.T, *etcdtest.Cluster) {
 			server := httptest.NewServer(nil)
 			defer server.Close()

@@ -99,10 +99,10 @@ func (x *result) formatExit() string {
 		return ""
 	}
 
-	text := "If the program ends itself on purpose, let it call cluster.Exit instead, within cluster.Process.\n"
+	text := "If the program exits on purpose, run it in cluster.Process and have it call cluster.Exit instead.\n"
 	isLeaseOutage := func(f seedtest.Fault) bool { return f.Kind == string(faults.LeaseOutage) }
 	if slices.ContainsFunc(x.Faults, isLeaseOutage) || x.task.isSchedule() { // a schedule does not list its faults
-		text += "If a library does that when it loses its lease, pass etcdtest.Without(faults.LeaseOutage).\n"
+		text += "If a library exits or panics when it loses its lease, pass etcdtest.Without(faults.LeaseOutage).\n"
 	}
 	return text
 }
@@ -110,7 +110,7 @@ func (x *result) formatExit() string {
 // onReuse ends a test in which a client has outlived its process.
 func (c *Cluster) onReuse() {
 	c.giveUp("a process uses a client of a crashed process. Does a library keep it in a global variable? " +
-		"Give it the client of each incarnation, or test it without Process")
+		"Give it the new client after each restart, or test it without Process")
 }
 
 // giveUp ends a test that can have no verdict.

@@ -26,7 +26,7 @@ func (r *runner) quoteSource(x *result, list steps.List) (quotes []steps.Quote) 
 			add("The fault", f)
 		}
 	} else if i := slices.IndexFunc(list, func(s steps.Step) bool { return s.IsTrouble() && s.Source != "" }); i >= 0 {
-		add("The first request that was affected", x.findFrame(list[i].Source))
+		add("The first affected request", x.findFrame(list[i].Source))
 	}
 
 	// The violation of a Lock has no line of its own, but ends the steps.

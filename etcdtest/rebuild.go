@@ -13,8 +13,8 @@ import (
 )
 
 var rebuildFlag = flag.Bool("castaway.rebuild", false,
-	"etcdtest: rebuild the test, so that virtual time passes while a goroutine waits for a mutex, and select, maps "+
-		"and math/rand/v2 follow the seed (default: only for a mutex)")
+	"etcdtest: rebuild the test so that mutexes don't block virtual time and the seed determines select, map order, "+
+		"and math/rand/v2 (default: only when a mutex blocks virtual time)")
 
 // searchWithRebuild calls search. If that ends because a mutex stops virtual time, it rebuilds the test binary with
 // durable mutexes, and calls search again. Starting over keeps the results independent of which run has stalled first.
@@ -31,7 +31,7 @@ func (r *runner) searchWithRebuild(search func()) {
 	r.mayRebuild = false
 	program, err := r.rebuild()
 	if err != nil {
-		gotest.Announce(r.t, "etcdtest: warning: mutexes need a rebuild of the test, which failed: "+err.Error())
+		gotest.Announce(r.t, "etcdtest: warning: a mutex blocks virtual time, but the rebuild failed: "+err.Error())
 	} else {
 		r.program = program
 	}
@@ -45,12 +45,12 @@ func (r *runner) rebuild() (string, error) {
 	defer cancel()
 
 	program, err := gotest.Rebuild(ctx, "mutexes", r.t.TempDir(), func(ctx context.Context, b *gotest.Build) error {
-		gotest.Announce(r.t, "etcdtest: rebuilding the test, so that its mutexes work in virtual time. "+
-			"The first time, that compiles all dependencies.")
+		gotest.Announce(r.t, "etcdtest: rebuilding the test so that its mutexes work in virtual time. "+
+			"The first rebuild compiles all dependencies.")
 		return b.UseDurableMutexes(ctx)
 	})
 	if err != nil && ctx.Err() != nil {
-		err = fmt.Errorf("it took too long; compile it first, with go test -run %s -timeout=0 -castaway.rebuild",
+		err = fmt.Errorf("it took too long; compile it first with go test -run %s -timeout=0 -castaway.rebuild",
 			syntax.ShellQuote(regexp.QuoteMeta(r.t.Name())+"/none"))
 	}
 	return program, err

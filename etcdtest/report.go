@@ -55,7 +55,7 @@ func groupFailures(results []*result) (groups [][]*result) {
 	return groups
 }
 
-// printHeading introduces group i of the failures among a total, such as "100 seeds".
+// printHeading introduces group i of the failures among a total, such as "100 random runs".
 func (r *runner) printHeading(groups [][]*result, i int, total string) {
 	r.print(fmt.Sprintf("Failure %d of %d, in %d of %s.\n", i+1, len(groups), len(groups[i]), total))
 }
@@ -70,10 +70,10 @@ func (r *runner) reportFailures(c seedtest.Conclusion[*result]) {
 	var smallest []*result
 	for i, group := range groups {
 		if len(results) > 1 {
-			r.printHeading(groups, i, fmt.Sprintf("%d seeds, from seed %d on", len(results), group[0].Seed))
+			r.printHeading(groups, i, fmt.Sprintf("%d random runs, starting with seed %d", len(results), group[0].Seed))
 		}
 		if i >= maxReports {
-			r.print("To repeat it: " + r.repeatCommand(gotest.SeedFlag(group[0].Seed)) + "\n")
+			r.print("To reproduce: " + r.repeatCommand(gotest.SeedFlag(group[0].Seed)) + "\n")
 			continue
 		}
 
@@ -84,7 +84,7 @@ func (r *runner) reportFailures(c seedtest.Conclusion[*result]) {
 	}
 
 	if n := len(r.stalledSeeds()); n > 0 {
-		r.print(fmt.Sprintf("Not tested: %s, in which virtual time is blocked\n", english.Count(n, "seed")))
+		r.print(fmt.Sprintf("Not tested: %s in which virtual time was blocked\n", english.Count(n, "random run")))
 	}
 	for _, warning := range c.Warnings {
 		r.print(warning + "\n")
@@ -225,7 +225,7 @@ func (r *runner) reportFailure(group []*result, limit time.Duration) *seedtest.S
 	}
 	text := publish(r.t, report, x.scenario)
 	if x.isInRealTime {
-		text += "In real time, that repeats the faults, but not the order of the program's requests.\n"
+		text += "In real time, this command reproduces the faults but not the order of the program's requests.\n"
 	}
 	r.print(text + r.formatOtherMessages(x, group))
 	return shrunk
@@ -245,7 +245,7 @@ func (r *runner) formatOtherMessages(reported *result, group []*result) (text st
 			if p := patternOf(f.Text); len(shown) < limit && !slices.Contains(shown, p) {
 				shown = append(shown, p)
 				text = cmp.Or(text, "It also fails with other messages:\n") +
-					steps.Indent(f.Text+"\n    To repeat it: "+r.commandFor(seedtest.Unshrunk(x)))
+					steps.Indent(f.Text+"\n    To reproduce: "+r.commandFor(seedtest.Unshrunk(x)))
 			}
 		}
 	}
@@ -272,16 +272,16 @@ func publish(t testing.TB, report steps.Report, run string) string {
 	report.IsVerbose = testing.Verbose()
 	text := report.String()
 	if report.Hazard != nil && !report.IsVerbose {
-		text += "For all the steps, add -v or open the page below.\n"
+		text += "To see all the steps, add -v or open the HTML report.\n"
 	}
-	text += "To see it: " + gotest.SaveReport(t, ".html", []byte(report.HTML(run))) + "\n"
+	text += "HTML report: " + gotest.SaveReport(t, ".html", []byte(report.HTML(run))) + "\n"
 	if run != "" {
 		file := gotest.SaveReport(t, ".scenario", []byte(run))
 		text += "To replay the cluster: castaway play " + syntax.ShellQuote(file) + "\n"
 	}
-	text += "To repeat it: " + report.Command + "\n"
+	text += "To reproduce: " + report.Command + "\n"
 	if report.Regression != "" {
-		text += "To keep it as a test:\n" + steps.Indent(report.Regression)
+		text += "To add a regression test:\n" + steps.Indent(report.Regression)
 	}
 	return text
 }
@@ -339,8 +339,8 @@ func (r *runner) randomnessHint() string {
 	if r.program != "" {
 		return text + "Does the program depend on addresses, files, or goroutines from outside the test?\n"
 	}
-	return text + "Or run the test with -castaway.rebuild, which makes select, the order of maps\n" +
-		"and math/rand/v2 follow the seed, and use the command that it prints.\n"
+	return text + "Or run the test with -castaway.rebuild, which lets the seed determine select,\n" +
+		"map iteration order, and math/rand/v2, and then use the command it prints.\n"
 }
 
 // shrinkInRealTime shrinks a failure for as long as reruns can end in time.

@@ -18,9 +18,9 @@ import (
 
 var (
 	isolateFlag = flag.Bool("castaway.isolate", true,
-		"etcdtest: run each seed in its own process; set it to false to use a debugger or a profiler")
+		"etcdtest: give each run its own process; set to false to use a debugger or profiler")
 	realTimeFlag = flag.Duration("castaway.realtime", 5*time.Minute,
-		"etcdtest: total `time` per test for seeds that must run in real time, such as those that do real I/O")
+		"etcdtest: total `time` per test for random runs that need real time, for example to do real I/O")
 )
 
 // Run tests a program under faults by calling test many times. Each run starts a new three-member cluster in virtual
@@ -117,9 +117,9 @@ func (r *runner) concludeWithSeeds() {
 	}
 
 	if r.aimed.hasTested() && r.allSeeds((*result).IsIdle) {
-		r.logPass("the seeds add nothing, because the program ends before their first fault.")
+		r.logPass("the random runs tested nothing because the program ends before their first fault.")
 	} else if r.aimed.hasTested() && r.allSeeds(func(x *result) bool { return x.isAccepted() || x.IsIdle() }) {
-		gotest.Announce(r.t, "etcdtest: warning: no seed was tested, because "+acceptedReason)
+		gotest.Announce(r.t, "etcdtest: warning: no random run was tested because "+acceptedReason)
 		r.logPass("")
 	} else if c := gotest.Conclude(r.t, "etcdtest", r.suite); c.Verdict == seedtest.Passed && !r.t.Failed() {
 		r.logPass(inject.FormatPass(c.Tested))
@@ -170,7 +170,7 @@ func (r *runner) serveParent() bool {
 	ownTask := protocol.Task
 	switch {
 	case *rebuildFlag && !*isolateFlag && ownTask == nil:
-		r.t.Fatal("etcdtest: a rebuilt test runs in other processes: omit -castaway.isolate=false")
+		r.t.Fatal("etcdtest: -castaway.rebuild needs child processes, so it can't be used with -castaway.isolate=false")
 	case ownTask == nil:
 		return false
 	case ownTask.Call != r.call:
@@ -195,7 +195,7 @@ func (r *runner) runSuite(workers int, keepGoing bool, test func(t *testing.T, s
 		r.t.Run(gotest.SubtestName(seed)+suffix, func(t *testing.T) { test(t, seed) })
 	})
 	if suffix != "" && len(r.suite.Results()) == 0 && !r.t.Failed() {
-		r.t.Error("etcdtest: nothing was tested: the seeds must run again, but -run or -skip excludes that")
+		r.t.Error("etcdtest: nothing was tested: the random runs must be repeated, but -run or -skip excludes them")
 	}
 }
 
@@ -209,7 +209,7 @@ func (r *runner) runIsolated() {
 	r.runSuite(gotest.Workers(), true, func(t *testing.T, seed uint64) {
 		if deadline, ok := r.t.Deadline(); ok && !r.fitsBefore(deadline) { // that timeout would end all tests
 			r.suite.Stop()
-			t.Fatalf("etcdtest: seed %d and those after it were not tested: raise -timeout, or use fewer seeds", seed)
+			t.Fatalf("etcdtest: ran out of time before seed %d: raise -timeout or use fewer seeds", seed)
 		}
 
 		// If all seeds so far have stalled, assume that this one does too. It is then run in real time below.
@@ -231,7 +231,7 @@ func (r *runner) runIsolated() {
 	if len(stalls) == 0 || r.needsRebuild.Load() || r.suite.Conclude().Verdict.IsFailure() {
 		return
 	}
-	r.t.Logf("etcdtest: virtual time is blocked, so %d of the seeds need real time. In seed %d, %s.",
+	r.t.Logf("etcdtest: virtual time is blocked, so %d of the random runs will use real time. With seed %d, %s.",
 		len(stalls), stalls[0].Seed, r.locateStall(stalls[0]).stop.Text)
 	r.suite.KeepGoing = false // the seeds that have begun by then still finish
 	r.runInRealTime(stalls)

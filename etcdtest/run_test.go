@@ -103,7 +103,7 @@ func putUnderMutex(t *testing.T, cluster *etcdtest.Cluster) {
 }
 
 var subjects = map[string]subject{
-	"leaks": {want: []string{"3 seeds passed"}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
+	"leaks": {want: []string{"3 random runs passed"}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
 		atExit.Add(1)
 		cluster.EndFaults()
 		client, _ := clientv3.New(clientv3.Config{Endpoints: cluster.Endpoints()})
@@ -115,7 +115,7 @@ var subjects = map[string]subject{
 		_ = put(t, client)
 	}},
 	"spins-afterwards": {
-		options: []etcdtest.Option{etcdtest.Seeds(1)}, want: []string{"1 seed passed"},
+		options: []etcdtest.Option{etcdtest.Seeds(1)}, want: []string{"1 random run passed"},
 		test: func(t *testing.T, cluster *etcdtest.Cluster) {
 			ctx := t.Context()
 			go func() {
@@ -127,7 +127,7 @@ var subjects = map[string]subject{
 		},
 	},
 	"counts-seeds": {
-		fails: true, want: []string{"3 seeds passed", "no seed has run"},
+		fails: true, want: []string{"3 random runs passed", "no seed has run"},
 		test: func(t *testing.T, cluster *etcdtest.Cluster) {
 			seedsSeen.Add(1)
 			putWithoutFaults(t, cluster)
@@ -151,10 +151,10 @@ var subjects = map[string]subject{
 		},
 	},
 	"mutex": {readsStacks: true, test: putUnderMutex, want: []string{
-		`waits for a mutex at run_test.go:\d+ in putUnderMutex \(mu.Lock\(\)\)`, "PASS: .*seed=2/real-time", "3 seeds passed",
+		`waits for a mutex at run_test.go:\d+ in putUnderMutex \(mu.Lock\(\)\)`, "PASS: .*seed=2/real-time", "3 random runs passed",
 	}},
 	"mutex-with-less-time": { // the timeout of go test leaves less than a quarter of -castaway.realtime
-		test: putUnderMutex, flags: []string{"-castaway.realtime=24h"}, want: []string{"3 seeds passed"},
+		test: putUnderMutex, flags: []string{"-castaway.realtime=24h"}, want: []string{"3 random runs passed"},
 	},
 	"fails-in-real-time": {
 		fails: true, want: []string{"seed 0:\n.*is wrong", "without any random fault", "In real time"},
@@ -166,14 +166,14 @@ var subjects = map[string]subject{
 	"outside-channel": {
 		readsStacks: true,
 		slow:        true, options: []etcdtest.Option{etcdtest.Seeds(1)},
-		want: []string{"channel that was made outside the test at run_test.go", "1 seed passed"},
+		want: []string{"channel that was made outside the test at run_test.go", "1 random run passed"},
 		test: func(t *testing.T, cluster *etcdtest.Cluster) {
 			go func() { <-initChannel }()
 			putWithoutFaults(t, cluster)
 		},
 	},
 	"is-denied": {
-		options: []etcdtest.Option{etcdtest.Seeds(1)}, want: []string{"denied for their token or their permissions: 2\n"},
+		options: []etcdtest.Option{etcdtest.Seeds(1)}, want: []string{"denied because of their token or permissions: 2\n"},
 		test: func(t *testing.T, cluster *etcdtest.Cluster) {
 			cluster.EndFaults()
 			cluster.AddUser("anna", "secret", "a/")
@@ -202,7 +202,7 @@ var subjects = map[string]subject{
 	"panics": {
 		options:     severalFaults,
 		readsStacks: true,
-		fails:       true, want: []string{`panic: oh no\n +at run_test.go:\d+`, "these suffice", "c1 via S.: put k v → error", "To replay"},
+		fails:       true, want: []string{`panic: oh no\n +at run_test.go:\d+`, "these are enough", "c1 via S.: put k v → error", "To replay"},
 		test: func(t *testing.T, cluster *etcdtest.Cluster) {
 			var all sync.WaitGroup
 			all.Go(func() { putForAMinute(t, cluster, func() { panic("oh no") }) })
@@ -211,7 +211,7 @@ var subjects = map[string]subject{
 	},
 	"exits": {
 		options: severalFaults,
-		fails:   true, want: []string{"giving up", `exited during the test \(exit status 1\)`, "these suffice"},
+		fails:   true, want: []string{"giving up", `exited during the test \(exit status 1\)`, "these are enough"},
 		test: func(t *testing.T, cluster *etcdtest.Cluster) {
 			putForAMinute(t, cluster, func() { log.Fatal("giving up") })
 		},
@@ -248,7 +248,7 @@ var subjects = map[string]subject{
 			}
 		},
 	},
-	"sleeps-under-mutex": {want: []string{"real time", "3 seeds passed"}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
+	"sleeps-under-mutex": {want: []string{"real time", "3 random runs passed"}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
 		var mu sync.Mutex
 		mu.Lock()
 		time.AfterFunc(time.Millisecond, mu.Unlock)
@@ -267,7 +267,7 @@ var subjects = map[string]subject{
 		},
 	},
 	"no-real-time": {
-		fails: true, flags: []string{"-castaway.realtime=1ms"}, want: []string{"no verdict: in seed 1, there was not enough real time"},
+		fails: true, flags: []string{"-castaway.realtime=1ms"}, want: []string{"no verdict: with seed 1, there was not enough real time"},
 		test: func(t *testing.T, cluster *etcdtest.Cluster) {
 			if strings.HasSuffix(t.Name(), "seed=1") {
 				putUnderMutex(t, cluster)
@@ -277,7 +277,7 @@ var subjects = map[string]subject{
 	},
 	// It is no hang, because the program has not had a minute.
 	"cut-off": {
-		slow: true, fails: true, flags: []string{"-castaway.realtime=1500ms"}, want: []string{"no verdict: in seed 1, there was not enough real time"},
+		slow: true, fails: true, flags: []string{"-castaway.realtime=1500ms"}, want: []string{"no verdict: with seed 1, there was not enough real time"},
 		test: func(t *testing.T, cluster *etcdtest.Cluster) {
 			if strings.Contains(t.Name(), "seed=1") {
 				putUnderMutex(t, cluster)
@@ -301,7 +301,7 @@ var subjects = map[string]subject{
 		},
 	},
 	"one-seed-has-faults": {
-		options: onlyCrashes, want: []string{"1 seed passed", "warning: Not tested: 2 seeds"},
+		options: onlyCrashes, want: []string{"1 random run passed", "warning: Not tested: 2 runs"},
 		test: func(t *testing.T, cluster *etcdtest.Cluster) {
 			putOnce(t, cluster)
 			time.Sleep(4 * time.Second) // no fault is spent on an idle cluster
@@ -312,10 +312,10 @@ var subjects = map[string]subject{
 		},
 	},
 	"faults-off-by-flag": {
-		test: putOnce, flags: []string{"-castaway.seed=1", "-castaway.faults=0"}, want: []string{"1 seed passed"},
+		test: putOnce, flags: []string{"-castaway.seed=1", "-castaway.faults=0"}, want: []string{"1 random run passed"},
 	},
 	"unknown-fault-number": {
-		fails: true, flags: []string{"-castaway.seed=1", "-castaway.faults=21,99"}, want: []string{"no fault with the number 99"},
+		fails: true, flags: []string{"-castaway.seed=1", "-castaway.faults=21,99"}, want: []string{"no fault number 99"},
 		test: func(t *testing.T, cluster *etcdtest.Cluster) { putForAMinute(t, cluster, func() {}) },
 	},
 	"new-with-chosen-fault-that-never-happens": {
@@ -323,9 +323,9 @@ var subjects = map[string]subject{
 		after: func(t *testing.T) { putAfter("when op-arrived of txn drop response")(t, etcdtest.New(t)) },
 	},
 	"faults-off-by-option": {
-		test: putOnce, options: []etcdtest.Option{etcdtest.Without(faults.Kinds()...)}, want: []string{"3 seeds passed"},
+		test: putOnce, options: []etcdtest.Option{etcdtest.Without(faults.Kinds()...)}, want: []string{"3 random runs passed"},
 	},
-	"chosen-fault": {test: putAfter("disk S1 slow 2"), want: []string{"3 seeds passed"}},
+	"chosen-fault": {test: putAfter("disk S1 slow 2"), want: []string{"3 random runs passed"}},
 	"chosen-fault-waits-for-a-sync-in-vain": {
 		fails: true, want: []string{"disk S1 fail-sync: this never happened, because the disk had nothing to sync"},
 		test: func(t *testing.T, cluster *etcdtest.Cluster) {
@@ -344,7 +344,7 @@ var subjects = map[string]subject{
 		},
 	},
 	"each-chosen-fault-happens-in-some-seed": {
-		want: []string{"3 seeds passed"}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
+		want: []string{"3 random runs passed"}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
 			cluster.EndFaults()
 			cluster.Do("when op-arrived of put disk S1 slow 2")
 			cluster.Do("when op-arrived of txn disk S1 slow 2")
@@ -368,7 +368,7 @@ var subjects = map[string]subject{
 		},
 	},
 	"scheduled-fault": {
-		test: putOnce, want: []string{"3 seeds passed"},
+		test: putOnce, want: []string{"3 random runs passed"},
 		options: []etcdtest.Option{etcdtest.Scenario("castaway 1\nat 1ms crash S3\nrun 1s")},
 	},
 	"scheduled-fault-is-late": {
@@ -401,7 +401,7 @@ var subjects = map[string]subject{
 	},
 	"storm": {
 		options: []etcdtest.Option{etcdtest.Seeds(1), only(faults.Compaction)}, test: readAfterEachEvent,
-		want: []string{"warning: .*c1 sent `get k` \\d+ times per second. This fault alone causes such a storm: compaction: "},
+		want: []string{"warning: .*c1 sent `get k` \\d+ times per second. This fault is enough to cause those requests: compaction: "},
 	},
 	"watch-storm": {
 		options: []etcdtest.Option{etcdtest.Seeds(1), only(faults.Compaction)}, want: []string{"c1 sent `watch k` "},
@@ -415,7 +415,7 @@ var subjects = map[string]subject{
 	},
 	"storm-of-refused-calls": {
 		slow: true, options: []etcdtest.Option{etcdtest.Seeds(10), only(faults.QuorumLoss)},
-		want: []string{"c1 sent `Watch \\(etcdserver: no leader\\)` .* such a storm: quorum-loss: "},
+		want: []string{"c1 sent `Watch \\(etcdserver: no leader\\)` .* cause those requests: quorum-loss: "},
 		test: func(t *testing.T, cluster *etcdtest.Cluster) {
 			ctx, cancel := context.WithTimeout(clientv3.WithRequireLeader(t.Context()), time.Minute)
 			defer cancel()
@@ -479,7 +479,7 @@ var subjects = map[string]subject{
 			}
 		},
 	},
-	"tls": {want: []string{"3 seeds passed"}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
+	"tls": {want: []string{"3 random runs passed"}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
 		cluster.EndFaults()
 		address := strings.Replace(cluster.Endpoint(), "http:", "https:", 1)
 		client, _ := clientv3.New(clientv3.Config{Endpoints: []string{address}, TLS: &tls.Config{RootCAs: x509.NewCertPool()}})
@@ -487,7 +487,7 @@ var subjects = map[string]subject{
 			t.Error(err)
 		}
 	}},
-	"subtest": {want: []string{"call t.Run and t.Parallel around", "3 seeds passed"}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
+	"subtest": {want: []string{"call t.Run and t.Parallel around", "3 random runs passed"}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
 		t.Run("put", func(t *testing.T) { putWithoutFaults(t, cluster) })
 	}},
 	"never-recovers": {
@@ -499,7 +499,7 @@ var subjects = map[string]subject{
 	},
 	"two-failures": {
 		fails: true, options: []etcdtest.Option{etcdtest.Seeds(5)},
-		want: []string{`Failure 1 of 2, in 4 of 5 seeds, from seed 0 on\.\n.*\n.*common`, `Failure 2 of 2, in 1 of 5 seeds, from seed 3 on\.\n.*\n.*rare`},
+		want: []string{`Failure 1 of 2, in 4 of 5 random runs, starting with seed 0\.\n.*\n.*common`, `Failure 2 of 2, in 1 of 5 random runs, starting with seed 3\.\n.*\n.*rare`},
 		test: func(t *testing.T, cluster *etcdtest.Cluster) {
 			putWithoutFaults(t, cluster)
 			if strings.HasSuffix(t.Name(), "seed=3") {
@@ -517,7 +517,7 @@ var subjects = map[string]subject{
 		fails: true, options: []etcdtest.Option{etcdtest.With(faults.KeyDeletion)}, want: []string{"nothing was tested: .*key-deletion"},
 		test: func(t *testing.T, cluster *etcdtest.Cluster) { putForAMinute(t, cluster, func() {}) },
 	},
-	"own-backoff": {want: []string{"porcupine also checked: 1"}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
+	"own-backoff": {want: []string{"checked by porcupine: 1"}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
 		cluster.EndFaults()
 		config := cluster.Config()
 		config.DialOptions = []grpc.DialOption{grpc.WithBackoffMaxDelay(time.Second)} //nolint:staticcheck // as many do
@@ -549,7 +549,7 @@ var subjects = map[string]subject{
 	}},
 	"web-service": {
 		slow: true, readsStacks: true, options: []etcdtest.Option{etcdtest.Seeds(1)},
-		want: []string{`real network at run_test.go:\d+ .*httptest.NewServer.*Use one in memory`, "1 seed passed"},
+		want: []string{`real network at run_test.go:\d+ .*httptest.NewServer.*Use an in-memory one`, "1 random run passed"},
 		test: func(t *testing.T, cluster *etcdtest.Cluster) {
 			defer httptest.NewServer(nil).Close()
 			putWithoutFaults(t, cluster)
@@ -580,7 +580,7 @@ var subjects = map[string]subject{
 			}
 		},
 	},
-	"seeded-random": {options: severalFaults, fails: true, want: []string{"these suffice"}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
+	"seeded-random": {options: severalFaults, fails: true, want: []string{"these are enough"}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
 		time.Sleep(time.Duration(rand.Int63n(1e9))) // must be the same in each run
 		putForAMinute(t, cluster, func() { t.Fatal("a put has failed") })
 	}},

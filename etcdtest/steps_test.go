@@ -88,7 +88,7 @@ var stepSubjects = map[string]subject{
 		},
 	},
 	"unknown-outcomes": {
-		want: []string{`put k v → error: request timed out \(`, `timed out; but it was executed at \S+ \[revision 2\]`},
+		want: []string{`put k v → error: request timed out \(`, `timed out, but it was executed at \S+ \[revision 2\]`},
 		test: func(t *testing.T, cluster *etcdtest.Cluster) {
 			putAfter("when op-invoked of put drop request")(t, cluster)
 			putAfter("when op-arrived of put drop response")(t, cluster)
@@ -172,7 +172,7 @@ func TestPage(t *testing.T) {
 	child := subjectCommand("steps-late-exit")
 	child.Env = append(child.Env, "TMPDIR="+t.TempDir())
 	out, _ := child.CombinedOutput()
-	_, rest, _ := strings.Cut(string(out), "To see it: ")
+	_, rest, _ := strings.Cut(string(out), "HTML report: ")
 	page, err := os.ReadFile(strings.Fields(rest + " none")[0])
 	if err != nil {
 		t.Fatalf("%v:\n%s", err, out)

@@ -93,7 +93,7 @@ func (e ending) isInterruption() bool {
 	return !slices.Contains([]ending{completed, crashed, hung, stuck}, e)
 }
 
-const acceptedReason = "the test fails in a way that it accepts"
+const acceptedReason = "the test failed in a way that an Accept option allows"
 
 // verdict judges a run. The reason adds whatever the list of failures doesn't explain.
 func (run *facts) verdict(others peers) (v seedtest.Verdict, reason string) {
@@ -109,11 +109,11 @@ func (run *facts) verdict(others peers) (v seedtest.Verdict, reason string) {
 			" for a mutex that a crashed process holds. Create the mutex inside Process, or unlock it with defer."
 	case len(run.failures) == 1 && run.failures[0].IsDeliberate && run.imitation.LostSessions > 0:
 		return seedtest.Untested,
-			"the program panicked or exited when it lost a session, which the test excludes with lease-outage"
+			"the program panicked or exited when it lost a session, but the test has turned off lease-outage"
 	case run.mightBeSlow() && others.areComplete && !others.hasPassed:
-		return seedtest.Undecided, "nothing was tested, because no seed ended in time"
+		return seedtest.Undecided, "nothing was tested because no random run finished in time"
 	case hasFailed && isInterrupted:
-		return seedtest.Failed, "afterwards, " + interruption
+		return seedtest.Failed, "afterward, " + interruption
 	case hasFailed:
 		return seedtest.Failed, ""
 	case run.stop.Ending == stalled && others.hasPassedInRealTime:
@@ -137,7 +137,7 @@ func (run *facts) mightBeSlow() bool {
 func (run *facts) formatLackOfTime() string {
 	const reason = "there was not enough real time: raise -timeout or -castaway.realtime"
 	if run.isInRealTime {
-		return reason + ". It was cut off too early to tell a hang: " + run.stop.Text
+		return reason + ". The run was stopped too early to tell whether it hangs: " + run.stop.Text
 	}
 	return reason
 }

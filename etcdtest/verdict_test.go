@@ -48,7 +48,7 @@ func TestSavedChildren(t *testing.T) {
 		"exit":               {seedtest.Failed, crashed, kinds{crash}, "giving up"},
 		"hang":               {seedtest.Failed, hung, kinds{hang}, "did not end within 1m0s"},
 		"message-then-panic": {seedtest.Failed, crashed, kinds{assertion, crash}, "not saved\npanic: the disk is on fire"},
-		"message-then-stall": {seedtest.Failed, stalled, kinds{assertion}, "not saved\nafterwards, the test calls"},
+		"message-then-stall": {seedtest.Failed, stalled, kinds{assertion}, "not saved\nafterward, the test calls"},
 		"around-run":         {seedtest.Failed, completed, kinds{aroundRun}, "an alert was raised"},
 		"unreached":          {seedtest.Undecided, unreached, nil, "file exists"},
 		"excluded-exit":      {seedtest.Untested, crashed, kinds{crash}, "lost a session"},
@@ -134,7 +134,7 @@ func TestSeedsInRealTime(t *testing.T) {
 			interruptedResult(task{}, stop{Ending: stalled}), verdicts{unknown, unknown, untested}, "not enough real time",
 		},
 		"cut off": {
-			interpret(realTime, earlyEnd), verdicts{unknown, unknown, untested}, "too early to tell a hang: the test did",
+			interpret(realTime, earlyEnd), verdicts{unknown, unknown, untested}, "too early to tell whether it hangs: the test did",
 		},
 		"hang":                 {interpret(realTime, savedChild(t, "hang")), verdicts{unknown, failed, failed}, "It waits at"},
 		"hang in virtual time": {interpret(task{}, savedChild(t, "hang")), verdicts{failed, failed, failed}, "It waits at"},

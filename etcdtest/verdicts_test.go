@@ -167,7 +167,7 @@ func TestWarningIsVisible(t *testing.T) {
 	test := os.Args[0] + " -test.run=TestSubject -subject=one-seed-has-faults"
 	for _, command := range [][]string{{"/bin/sh", "-c", test}, {fakeGo, "-c", "(exec " + test + " >/dev/null 2>&1); true"}} {
 		out, err := (&exec.Cmd{Path: command[0], Args: []string{"sh", command[1], command[2]}}).CombinedOutput()
-		if err != nil || strings.Count(string(out), "warning: Not tested: 2 seeds") != 1 {
+		if err != nil || strings.Count(string(out), "warning: Not tested: 2 runs") != 1 {
 			t.Errorf("%v: %v:\n%s", command, err, out)
 		}
 	}

@@ -164,7 +164,7 @@ func (s Set) Validate() error {
 // ParseKind returns the kind with the given name, or an error that lists the valid names.
 func ParseKind(name string) (Kind, error) {
 	if !slices.Contains(Kinds(), Kind(name)) {
-		return "", fmt.Errorf("there is no kind of fault %q: expected one of %v", name, Kinds())
+		return "", fmt.Errorf("unknown fault kind %q: expected one of %v", name, Kinds())
 	}
 	return Kind(name), nil
 }

@@ -49,9 +49,9 @@ var permanentKinds = []weightedKind{
 }
 
 const (
-	keepAliveHint = "only a gRPC keep-alive or a deadline notices that"
-	isolationHint = "it still gets its share of the requests, which fail if they need a quorum; " +
-		"a watch there is silent unless it requires a leader"
+	keepAliveHint = "only a gRPC keep-alive or a deadline can detect this"
+	isolationHint = "the member still receives its share of the requests, which fail if they need a quorum; " +
+		"a watch on it goes silent unless it requires a leader"
 )
 
 const (

@@ -34,7 +34,7 @@ type outage struct {
 func (f outage) String() string {
 	switch {
 	case f.Hint != "":
-		return f.Begin + ", for good (" + f.Hint + ")"
+		return f.Begin + ", permanently (" + f.Hint + ")"
 	case f.End == "":
 		return f.Begin
 	}

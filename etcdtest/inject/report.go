@@ -134,7 +134,7 @@ func explainStorm(ctx context.Context, r *Result, command string, rerun func(see
 			break
 		}
 		if alone := rerun(seedtest.Selection{f.ID}); alone.Storms[command] != "" && len(alone.Faults) == 1 {
-			return ". This fault alone causes such a storm: " + alone.Faults[0].Text
+			return ". This fault is enough to cause those requests: " + alone.Faults[0].Text
 		}
 	}
 	return ""
@@ -165,27 +165,27 @@ func FormatPass[R resultPointer](passed []R) string {
 	}
 
 	text := fmt.Sprintf("%s passed, with %s and %s.",
-		english.Count(len(passed), "seed"), english.Count(requests, "request"), english.Count(faults, "fault"))
+		english.Count(len(passed), "random run"), english.Count(requests, "request"), english.Count(faults, "fault"))
 	if crossChecked > 0 {
-		text += fmt.Sprint("\nSeeds whose history porcupine also checked: ", crossChecked)
+		text += fmt.Sprint("\nRuns also checked by porcupine: ", crossChecked)
 	}
 	if leftOut := reads.LeftOut(); leftOut != "" {
 		text += "\nThe cluster's responses were checked for linearizability. " + leftOut
 	}
 	if denied > 0 {
-		text += fmt.Sprint("\nRequests that were denied for their token or their permissions: ", denied)
+		text += fmt.Sprint("\nRequests denied because of their token or permissions: ", denied)
 	}
 	if faults == 0 {
 		return text
 	}
 
-	text += fmt.Sprint("\nSeeds in which the outcome of a write was unknown: ", seedsWith.UnknownOutcomes)
+	text += fmt.Sprint("\nRuns in which a write's outcome was unknown: ", seedsWith.UnknownOutcomes)
 	if seedsWith.Leases > 0 {
-		text += fmt.Sprintf("\nSeeds in which a session was lost: %d of the %d that had a session",
+		text += fmt.Sprintf("\nRuns in which a session was lost: %d of the %d that had a session",
 			seedsWith.SessionsLost, seedsWith.Leases)
 	}
 	if seedsWith.Watches > 0 {
-		text += fmt.Sprintf("\nSeeds in which a watch was compacted: %d of the %d that had a watch",
+		text += fmt.Sprintf("\nRuns in which a watch was compacted: %d of the %d that had a watch",
 			seedsWith.WatchesCompacted, seedsWith.Watches)
 	}
 	return text

@@ -201,7 +201,7 @@ func (s *Session) Result() Result {
 	r.EndedBeforeFaults = s.NeedsFaults.Load() && !r.HasFaults
 	for _, id := range s.config.Only {
 		if !slices.Contains(r.Selection(), id) {
-			r.Miss(id, "the run had no fault with the number "+id)
+			r.Miss(id, "the run had no fault number "+id)
 		}
 	}
 
@@ -234,7 +234,7 @@ func (s *Session) noteRequestedKinds(r *Result) {
 		if slices.ContainsFunc(r.Faults, func(f seedtest.Fault) bool { return f.Kind == string(kind) }) {
 			r.Happened = append(r.Happened, string(kind))
 		} else if s.config.Kinds.Has(kind) && s.config.Only == nil && kind != faults.LongOutage {
-			r.Miss(string(kind), fmt.Sprintf("no fault of the kind %s happened", kind))
+			r.Miss(string(kind), fmt.Sprintf("no %s fault occurred", kind))
 		}
 	}
 }

@@ -137,7 +137,7 @@ func (s *Selection) Set(text string) error {
 
 	for id := range strings.SplitSeq(text, ",") {
 		if !faultID.MatchString(id) {
-			return errors.New("expected the numbers of faults, such as 2,5, or none")
+			return errors.New("expected fault numbers such as 2,5, or none")
 		}
 		if !slices.Contains(*s, id) {
 			*s = append(*s, id)

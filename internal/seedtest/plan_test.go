@@ -102,7 +102,7 @@ func TestBudget(t *testing.T) {
 		{Plan{Budget: 2 * time.Second, Shard: 1, Shards: 4}, "[1 5] []"},
 		{Plan{Budget: 1}, "[0] []"},
 		{Plan{Budget: time.Hour, Count: 2}, "[0 1] []"},
-		{Plan{Budget: 2 * time.Second, Count: 9}, "[0 1] [The time was over before seed 2]"},
+		{Plan{Budget: 2 * time.Second, Count: 9}, "[0 1] [Time ran out before seed 2]"},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			s := NewSuite[*Outcome](test.plan)

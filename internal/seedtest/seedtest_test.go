@@ -69,14 +69,14 @@ func TestConclude(t *testing.T) {
 	}{
 		{"", Untested, "no seed ran"},
 		{"passed passed", Passed, "2 tested []"},
-		{"warned warned", Passed, "warning: 2 seeds. In seed 0, it is weak"},
-		{"short short", Untested, "nothing was tested: in seed 0, no fault affected a request or a watch"},
+		{"warned warned", Passed, "warning: 2 runs. With seed 0, it is weak"},
+		{"short short", Untested, "nothing was tested: with seed 0, no fault affected any of the program's requests or watches"},
 		{"short idle", Untested, "nothing was tested"},
-		{"short passed short", Passed, "1 tested [Not tested: 2 seeds. In seed 0"},
+		{"short passed short", Passed, "1 tested [Not tested: 2 runs. With seed 0"},
 		{"a a", Untested, "no b"},
 		{"a idle", Untested, "no b"},
 		{"a b", Passed, "2 tested []"},
-		{"passed zero", Undecided, "in seed 1, the run did not finish"},
+		{"passed zero", Undecided, "with seed 1, the run did not finish"},
 		{"passed undecided", Undecided, "too long"},
 		{"undecided failed passed", Failed, ""},
 		{"failed bug", Bug, ""},
@@ -99,7 +99,7 @@ func TestConclude(t *testing.T) {
 func TestWarningsAreBounded(t *testing.T) {
 	s := NewSuite[*Outcome](Plan{Count: 100})
 	s.Run(1, func(seed uint64) { s.Add(&Outcome{Seed: seed, Verdict: Untested, Reason: fmt.Sprint(seed)}) })
-	if warnings := s.Conclude().Warnings; len(warnings) != maxWarnings || !strings.Contains(warnings[0], "97 seeds") {
+	if warnings := s.Conclude().Warnings; len(warnings) != maxWarnings || !strings.Contains(warnings[0], "97 runs") {
 		t.Errorf("got %q", warnings)
 	}
 }
@@ -146,7 +146,7 @@ func TestShrink(t *testing.T) {
 		program      program
 		want, ending string
 	}{
-		{"one fault", needs("3"), "3", "Of 8 faults, these suffice:\n    fault 3"},
+		{"one fault", needs("3"), "3", "Of 8 faults, these are enough:\n    fault 3"},
 		{"two faults", needs("2", "7"), "2,7", "fault 7"},
 		{"all faults", needs(allFaults...), all, "fault 8"},
 		{"no fault", needs(), "none", "without any random fault."},
@@ -157,10 +157,10 @@ func TestShrink(t *testing.T) {
 		}, "2,7", "fault 7"},
 		{"never again", needs("9"), all, "in 0 of 1 rerun with the same faults."},
 		{"at random", func(only Selection, n int) *Outcome { return failIf(n == 2, only) }, "8", "once with only these:\n    fault 8\nThe failure is not deterministic: it occurred in 1 of 2 reruns with the same faults."},
-		{"little time", endsAt(5, NotRun), "1,2,3,4", "fewer faults may suffice."},
-		{"undecided reruns", endsAt(1, Undecided), all, "fewer faults may suffice."},
-		{"no time", endsAt(1, NotRun), all, "fewer faults may suffice."},
-		{"a bug of Castaway", endsAt(3, Bug), "7", "fewer faults may suffice."},
+		{"little time", endsAt(5, NotRun), "1,2,3,4", "fewer faults might be enough."},
+		{"undecided reruns", endsAt(1, Undecided), all, "fewer faults might be enough."},
+		{"no time", endsAt(1, NotRun), all, "fewer faults might be enough."},
+		{"a bug of Castaway", endsAt(3, Bug), "7", "fewer faults might be enough."},
 	} {
 		var tried []Selection
 		s := Shrinker[*Outcome]{Suspects: Selection{"8", "7"}, Rerun: func(only Selection) *Outcome {

@@ -160,7 +160,7 @@ func (s *Shrunk[R]) String() string {
 	case s.Repeats < 2:
 		text = fmt.Sprintf("Of %d faults, it failed once with only these:\n", total)
 	default:
-		text = fmt.Sprintf("Of %d faults, these suffice:\n", total)
+		text = fmt.Sprintf("Of %d faults, these are enough:\n", total)
 	}
 	const maxListed = 30
 	for _, f := range faults[:min(len(faults), maxListed)] {
@@ -171,7 +171,7 @@ func (s *Shrunk[R]) String() string {
 	}
 
 	if s.StoppedEarly && len(faults) > 0 {
-		text += "Shrinking stopped early, so fewer faults may suffice.\n"
+		text += "Shrinking stopped early, so fewer faults might be enough.\n"
 	}
 	if s.IsFlaky() {
 		text += fmt.Sprintf("The failure is not deterministic: it occurred in %d of %s with the same faults.\n",

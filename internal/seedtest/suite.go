@@ -145,7 +145,7 @@ func (s *Suite[R]) Assess(r R) (v Verdict, reason string) {
 		}
 	}
 	if o.EndedBeforeFaults {
-		return Untested, "no fault affected a request or a watch of the program; " +
+		return Untested, "no fault affected any of the program's requests or watches; " +
 			"keep it sending requests for 10 s or more, or turn the random faults off"
 	}
 	return Passed, ""
@@ -186,7 +186,7 @@ func (s *Suite[R]) Conclude() (c Conclusion[R]) {
 		if verdict > c.Verdict {
 			c.Verdict = verdict
 			c.Cause = r
-			reason = fmt.Sprintf("in seed %d, %s", o.Seed, why)
+			reason = fmt.Sprintf("with seed %d, %s", o.Seed, why)
 		}
 
 		switch verdict {
@@ -202,7 +202,7 @@ func (s *Suite[R]) Conclude() (c Conclusion[R]) {
 	}
 	c.Warnings = warnings.format()
 	if s.Budget > 0 && s.Count > 0 && s.next < s.end {
-		c.Warnings = append(c.Warnings, fmt.Sprint("The time was over before seed ", s.next))
+		c.Warnings = append(c.Warnings, fmt.Sprint("Time ran out before seed ", s.next))
 	}
 
 	switch {
@@ -255,8 +255,8 @@ func (list *warningList) add(title string, seed uint64, text string) {
 
 func (list warningList) format() (lines []string) {
 	for _, w := range list {
-		seeds := english.Count(w.seeds, "seed")
-		lines = append(lines, fmt.Sprintf("%s: %s. In seed %d, %s", w.title, seeds, w.firstSeed, w.text))
+		runs := english.Count(w.seeds, "run")
+		lines = append(lines, fmt.Sprintf("%s: %s. With seed %d, %s", w.title, runs, w.firstSeed, w.text))
 	}
 	return lines
 }

@@ -178,7 +178,7 @@ func (c *call) matches(arrived simserver.Call) bool {
 // loseRequests loses all requests of the client at this site for a while, because a retry would hide a single loss.
 func (f *fault) loseRequests(held *simserver.HeldCall) {
 	length := f.beyondRetries()
-	f.hit("for %v, %s loses each %v", length, held.Client, f.shot.Site)
+	f.hit("for %v, %s's %v is lost on every attempt", length, held.Client, f.shot.Site)
 	f.keepLosing(held, simserver.DropRequest, length)
 }
 
@@ -292,7 +292,7 @@ func (f *fault) cutOffAndSend(ctx context.Context, send func(context.Context) er
 		length = f.beyondRetries()
 	}
 	f.start(func() {
-		f.hit("%s is cut off for %v, from %v on", f.call.client.name, length, f.shot.Site)
+		f.hit("%s is cut off for %v, starting with %v", f.call.client.name, length, f.shot.Site)
 		f.partition([]*client{f.call.client}, func() { f.lastFor(length) })
 	})
 
@@ -360,7 +360,7 @@ func (f *fault) stopAllMembers() {
 	var members []raft.ID
 	f.sim.Observe(func(w *raftsim.World) { members = w.MemberIDs() })
 
-	f.hit("all members are down for %v, from %s's %v on", outageTime, f.call.client.name, f.shot.Site)
+	f.hit("all members are down for %v, starting with %s's %v", outageTime, f.call.client.name, f.shot.Site)
 	f.locked(func() { f.isDown = true })
 	f.sim.ExecAll("crash " + raft.Names(members))
 	f.lastFor(outageTime)

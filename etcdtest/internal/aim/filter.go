@@ -38,7 +38,7 @@ func (list Filters) Validate() error {
 		}
 		switch {
 		case (f.At != "") != list.AreAimed():
-			return errors.New("either all faults have At, or none")
+			return errors.New("set At in all faults or in none")
 		case f.Kind == faults.LongOutage && f.At == "": // no seed has this kind
 			return f.unknownClass()
 		}
@@ -60,13 +60,13 @@ func (f Filter) Validate() error {
 	case f.At+f.In != "" && !slices.Contains(classes, f.At):
 		return f.unknownClass()
 	case f.At != "" && kindOf(f.Kind) == nil:
-		return fmt.Errorf("%s can't be aimed: give only the kind", f.Kind)
+		return fmt.Errorf("%s can't be aimed at a call site: set only Kind", f.Kind)
 	}
 	return nil
 }
 
 func (f Filter) unknownClass() error {
-	return fmt.Errorf("%s: expected one of %q as At, found %q", f.Kind, classes, f.At)
+	return fmt.Errorf("%s: expected one of %q for At, found %q", f.Kind, classes, f.At)
 }
 
 // allow reports whether the fault with the given index in a plan may be of a kind, and at a site.

@@ -134,7 +134,7 @@ func (f *fault) awaitStandby(expiry time.Time, period time.Duration) {
 		}
 	}
 	f.sleep(period + time.Second)
-	f.sim.RecordFault("the pause has lasted longer, to let another client act (long-outage allows that)")
+	f.sim.RecordFault("the pause was extended to let another client act (allowed by long-outage)")
 }
 
 // lacksSuccessor reports whether other live clients have written, and none of them has made a call since the expiry of

@@ -58,28 +58,28 @@ type queuedPlan struct {
 	rank int
 }
 
-// The states of a cell. All but the first three complete the sentence "Not tested, because …".
+// The states of a cell. All but the first three complete the sentence "Not tested because …".
 const (
 	tested       = "ok"
 	accepted     = "known"
 	inOtherShard = "shard"
 	overBudget   = "the budget was used up (see -castaway.aimed and -timeout)"
-	tooLate      = "it runs only after the end of the faults"
-	notHit       = "the call did not come again, or the test ended first"
+	tooLate      = "the call is made only after the faults have ended"
+	notHit       = "the call wasn't made again, or the test ended first"
 	cutShort     = "the test or the client ended during the fault (call WaitForFaults first)"
 	doesNotWait  = "the test calls neither WaitForFaults nor Eventually"
-	memberNeeded = "the clients can't do without the member that serves the watch"
-	tooDeep      = "it runs only after two faults, or after a long outage"
+	memberNeeded = "the clients couldn't recover without the member that serves the watch"
+	tooDeep      = "the call is made only after two faults or a long outage"
 
 	// With these, the fault has found its call, but has not had its effect.
-	noEvent       = "no event came"
-	noWrite       = "no write to the watched keys fell into the gap"
+	noEvent       = "no event arrived"
+	noWrite       = "the watched keys were not written during the gap"
 	noLaterWrite  = "the watched keys were not written while the member was isolated"
-	notCompacted  = "the watch or the read did not fail because of the compaction"
+	notCompacted  = "the compaction didn't make the watch or read fail"
 	noLease       = "the client had no lease when the fault began"
 	leaseTooLong  = "a lease lasts longer than any fault"
 	leaseSurvived = "a lease did not expire"
-	callerStopped = "the caller did not go on after the pause"
+	callerStopped = "the caller did not continue after the pause"
 )
 
 // NewSearch begins a search, given the trace of a run without faults.

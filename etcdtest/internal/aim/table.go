@@ -65,7 +65,7 @@ func (s *Search) Table() string {
 		_, _ = fmt.Fprintln(table, site)
 	}
 
-	addLine(func(k aimedKind) string { return k.heading }, "site")
+	addLine(func(k aimedKind) string { return k.heading }, "call site")
 	complete := 0
 	for _, r := range rows {
 		if r.isComplete() {
@@ -80,11 +80,12 @@ func (s *Search) Table() string {
 	if complete > maxCompleteRows {
 		var scope string
 		if s.config.Shards > 1 {
-			scope = " of this shard"
+			scope = " in this shard"
 		}
-		fmt.Fprintf(&text, "%s had every fault%s.\n", english.Count(complete-maxCompleteRows, "more site"), scope)
+		fmt.Fprintf(&text, "%s passed every fault%s.\n",
+			english.Count(complete-maxCompleteRows, "more call site"), scope)
 	}
-	notes := append(s.untested(rows), "Code that did not run, or only during an outage, is not listed.")
+	notes := append(s.untested(rows), "Code that never ran, or ran only during an outage, isn't listed.")
 	return text.String() + strings.Join(notes, "\n")
 }
 
@@ -118,7 +119,7 @@ func (s *Search) untested(rows []*row) (lines []string) {
 		if len(list) > maxListed {
 			list = append(list[:maxListed], fmt.Sprint("and ", len(list)-maxListed, " more"))
 		}
-		lines = append(lines, "Not tested, because "+reason+":\n    "+strings.Join(list, "\n    "))
+		lines = append(lines, "Not tested because "+reason+":\n    "+strings.Join(list, "\n    "))
 	}
 	return lines
 }
@@ -127,7 +128,7 @@ func (s *Search) untested(rows []*row) (lines []string) {
 func (s *Search) Warnings() (lines []string) {
 	for _, r := range s.rows {
 		if kinds := s.kindsAt(&r.Usage, 0); r.isNeverHit() && len(kinds) > 0 && len(s.config.Only) < 2 {
-			lines = append(lines, fmt.Sprintf("Never hit: %v: %s", r.Site, r.whyNeverHit(kinds)))
+			lines = append(lines, fmt.Sprintf("No fault was tested at %v because %s", r.Site, r.whyNeverHit(kinds)))
 		}
 	}
 
@@ -171,7 +172,7 @@ func (s *Search) formatKindsWithoutEffect() (lines []string) {
 		i := slices.IndexFunc(cells, isWithoutEffect)
 		mayBeTested := slices.ContainsFunc(cells, isCovered) || slices.Contains(cells, inOtherShard)
 		if i >= 0 && !mayBeTested {
-			lines = append(lines, fmt.Sprintf("No aimed run tested %s, because %s", k.kind, cells[i]))
+			lines = append(lines, fmt.Sprintf("No aimed run tested %s because %s", k.kind, cells[i]))
 		}
 	}
 	return lines
@@ -186,9 +187,9 @@ func (s *Search) formatInterruptions() (lines []string) {
 			// leader does next.
 			switch {
 			case reason != cutShort || len(s.config.Only) > 0:
-				lines = append(lines, "Not every run was tested, because "+reason)
+				lines = append(lines, "Not every run was tested because "+reason)
 			case kind == faults.ProgramPause && r.HasLease:
-				lines = append(lines, "Not every pause outlasted its lease, because "+reason)
+				lines = append(lines, "Not every pause outlasted its lease because "+reason)
 			}
 		}
 	}

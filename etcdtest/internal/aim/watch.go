@@ -124,7 +124,7 @@ func (f *fault) isolateMember(span kv.Span) {
 		seen = max(seen, r.Store().Revision())
 	}
 
-	f.hit("%s is isolated for good while it serves %s's %v, which doesn't require a leader",
+	f.hit("%s is permanently isolated while serving %s's %v, which doesn't require a leader",
 		member, f.call.client.name, f.shot.Site)
 	f.recordNoEffect(noLaterWrite)
 	f.isolating.Go(func() { f.sim.Isolate(f.permanent, member, func() { f.observeLeader(lookForWrite) }) })

@@ -54,8 +54,8 @@ func (b Bounds) formatUnexplored() string {
 			names = append(names, o.Name)
 		}
 	}
-	return "Not explored: " + strings.Join(names, ", ") + ",\nraces of goroutines between their requests, " +
-		"delays of other lengths, and most errors of calls that clientv3 repeats."
+	return "Not explored: " + strings.Join(names, ", ") + ",\nraces between goroutines outside their requests, " +
+		"delays of other lengths, and most errors in calls that clientv3 retries."
 }
 
 // Caveats is a set of the things that a program has been seen to depend on, but that are not explored.
@@ -72,12 +72,12 @@ const (
 )
 
 var caveatTexts = []string{
-	"the program draws random numbers, and all schedules had the same ones. Run varies them",
-	"a request has a deadline of more than a minute, which no schedule let it miss",
-	"a watch does not require a leader, so it would fall silent at an isolated member. Only Run tests that. " +
-		"Use clientv3.WithRequireLeader, or accept it with Without(faults.IsolatedMember)",
-	"the program depends on the order of goroutines, a map or a select. Only its usual order was explored",
-	"goroutines compete for a mutex. Where no request decides which of them gets it, only one order was explored",
+	"the program uses random numbers, which were the same in every schedule. Use Run to vary them",
+	"a request has a deadline of more than a minute, so no schedule made it miss the deadline",
+	"a watch does not require a leader, so it would go silent on an isolated member. Only Run tests this. " +
+		"Use clientv3.WithRequireLeader, or turn off this warning with Without(faults.IsolatedMember)",
+	"the program depends on goroutine order, map order, or a select. Only the usual order was explored",
+	"goroutines compete for a mutex. Unless a request determines which one acquires it, only one order was explored",
 	"the program writes a key with a lease from ReliableClient, which no fault expires. Grant it with Client instead",
 }
 
@@ -90,7 +90,7 @@ func (c Caveats) Warnings(b Bounds) (list []string) {
 	}
 	for _, kind := range b.Kinds.With {
 		if !slices.ContainsFunc(b.outcomes(), func(o *outcome.Outcome) bool { return o.Kind == kind }) {
-			list = append(list, fmt.Sprintf("no schedule had a fault of the kind %s, which needs Run", kind))
+			list = append(list, fmt.Sprintf("Explore can't inject %s faults; use Run to test them", kind))
 		}
 	}
 	return list

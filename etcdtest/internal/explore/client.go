@@ -174,7 +174,7 @@ func (r *Run) serveQuery(q query, member *machine.Machine) result {
 }
 
 func (r *Run) abortUnsupported(method string) {
-	r.config.Abort("Explore does not serve " + path.Base(method) + ", only keys, leases and watches; use Run")
+	r.config.Abort("Explore does not serve " + path.Base(method) + ", only keys, leases, and watches; use Run")
 }
 
 // send sends a request, and waits for its response.

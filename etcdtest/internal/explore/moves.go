@@ -314,7 +314,7 @@ func (r *Run) crash(m *message) {
 	}
 	downtime := []time.Duration{0, r.beyondLeases()}[r.chooseVariant(2)]
 
-	r.recordFault(m, fmt.Sprintf("the process of %s crashes, and is down for %v", m.client.name, downtime))
+	r.recordFault(m, fmt.Sprintf("the process of %s crashes and is down for %v", m.client.name, downtime))
 	if fate == outcome.LostResponse {
 		r.perform(m, r.machine)
 		r.recordError(m, context.Canceled)

@@ -230,14 +230,15 @@ func (s *Search) IsComplete() bool { return s.Finished > 0 && len(s.queue) == 0 
 func (s *Search) FormatPass(b Bounds) string {
 	text := english.Number(s.Finished) + english.Plural(s.Finished, " schedule", " schedules")
 	if s.Shards > 1 {
-		text += fmt.Sprintf(" of shard %d/%d", s.Shard, s.Shards)
+		text += fmt.Sprintf(" in shard %d/%d", s.Shard, s.Shards)
 	}
 
 	if s.IsComplete() {
 		return fmt.Sprintf("All %s %v passed.", text, b)
 	}
 	deviations := english.Count(len(s.queue[0].schedule().Deviations)-1, "deviation")
-	return fmt.Sprintf("%s %v passed, complete only up to %s from the default order.", text, b, deviations)
+	return fmt.Sprintf("%s %v passed, but the search is complete only up to %s from the default order.",
+		text, b, deviations)
 }
 
 // FormatCoverage says in a few lines what the schedules have tried, and what none has.
@@ -251,10 +252,10 @@ func (s *Search) FormatCoverage(b Bounds) (text string) {
 		text = "Tried: " + strings.Join(counts, ", ") + ".\n"
 	}
 	if !s.NoReduction {
-		text += "Orders that no client can tell apart, except by the text of a timeout, were run once.\n"
+		text += "Orders that look the same to every client (apart from a timeout's error text) were run only once.\n"
 	}
 	if s.hasPolled {
-		text += fmt.Sprintf("A client polls. After %d equal requests, it had to wait for the others.\n", maxRepeats)
+		text += fmt.Sprintf("A polling client had to wait for the others after %d identical requests.\n", maxRepeats)
 	}
 	return text + b.formatUnexplored()
 }

@@ -22,15 +22,15 @@ func add(o Outcome) *Outcome {
 var (
 	LostResponse = add(Outcome{
 		Name: "lost response", Needs: Write, Kind: faults.LostResponse,
-		Text: "a write takes effect, but its client gets an error",
+		Text: "a write takes effect, but its client receives an error",
 	})
 	LateWrite = add(Outcome{
 		Name: "delayed request", Needs: Write, Kind: faults.LateWrite,
-		Text: "the client of a write gets an error, and the write takes effect later",
+		Text: "a write returns an error but takes effect later",
 	})
 	LostRequest = add(Outcome{
 		Name: "lost request", Needs: Request, Kind: faults.LostRequest,
-		Text: "a request has no effect, and its client gets an error",
+		Text: "a request has no effect, and its client receives an error",
 	})
 	StaleRead = add(Outcome{
 		Name: "stale read", Needs: Local, Kind: faults.Partition,
@@ -43,7 +43,7 @@ var (
 	})
 	NewTerm = add(Outcome{
 		Name: "new term or member", Kind: faults.Transfer,
-		Text: "the term, the leader and the responding member differ between responses",
+		Text: "the term, leader, and responding member differ between responses",
 	})
 	HeldMessage = add(Outcome{
 		Name: "delay", Class: Delay, Needs: Message, Kind: faults.ClientPartition,
@@ -64,7 +64,7 @@ var (
 	})
 	OwnDeadline = add(Outcome{
 		Name: "missed deadline", Class: Ambiguous, Needs: Deadline,
-		Text: "the client's own deadline passes. `Explore` waits for up to a minute",
+		Text: "the client's own deadline passes (`Explore` waits up to a minute for it)",
 		Err:  context.DeadlineExceeded,
 	})
 	Timeout = add(Outcome{
@@ -118,7 +118,7 @@ var (
 var (
 	Resumed = add(Outcome{
 		Name: "resumed watch", Needs: Events, Kind: faults.WatchLag,
-		Text: "a watch loses its connection, and then gets several revisions in one response",
+		Text: "a watch loses its connection and then receives several revisions in one response",
 	})
 	Backlog = add(Outcome{
 		Name: "split backlog", Needs: Behind, Kind: faults.WatchLag,
@@ -126,7 +126,7 @@ var (
 	})
 	MissingPrevKV = add(Outcome{
 		Name: "missing PrevKv", Needs: PrevKV, Kind: faults.Compaction,
-		Text: "an event lacks the key's previous value, because that was compacted",
+		Text: "an event is missing the key's previous value, which was compacted",
 	})
 	LeaderlessWatch = add(Outcome{
 		Name: "leaderless watch", Needs: Watch | RequiresLeader, Kind: faults.QuorumLoss,
@@ -135,7 +135,7 @@ var (
 	})
 	SilentWatch = add(Outcome{
 		Name: "silent watch", Kind: faults.IsolatedMember,
-		Text: "a watch never gets another event, unless it requires a leader and has a gRPC keep-alive",
+		Text: "a watch stops receiving events, unless it requires a leader and uses a gRPC keep-alive",
 	})
 )
 
@@ -143,23 +143,23 @@ var (
 var (
 	ExpiredLease = add(Outcome{
 		Name: "expired lease", Needs: Lease, Kind: faults.LeaseOutage,
-		Text: "a lease ends, and its holder does not know it yet",
+		Text: "a lease expires before its holder finds out",
 	})
 	ExtendedLease = add(Outcome{
 		Name: "extended lease", Needs: Expiring, Kind: faults.Transfer,
-		Text: "a lease outlives its TTL, because each new leader resets its timer",
+		Text: "a lease outlives its TTL because each new leader resets its timer",
 	})
 	LostSession = add(Outcome{
 		Name: "lost session", Needs: Session, Kind: faults.LeaseOutage,
-		Text: "renewals get no response, so a session ends while its lease still exists",
+		Text: "renewals go unanswered, so a session ends while its lease still exists",
 	})
 	ProgramCrash = add(Outcome{
 		Name: "program crash", Needs: Process, Kind: faults.ProgramCrash,
-		Text: "a `Process` dies, and starts again before or after its leases have ended",
+		Text: "a `Process` dies and restarts, either before or after its leases expire",
 	})
 	ProgramPause = add(Outcome{
 		Name: "program pause", Needs: Touch, Kind: faults.ProgramPause,
-		Text: "a lease ends while a goroutine is suspended just before `Touch` or, under `Run`, a request",
+		Text: "a lease expires while a goroutine is suspended just before `Touch` or, under `Run`, a request",
 	})
 )
 
@@ -171,15 +171,15 @@ var (
 	})
 	Restored = add(Outcome{
 		Name: "restored backup", Kind: faults.Restore,
-		Text: "acknowledged writes are lost, and the revision goes back",
+		Text: "acknowledged writes are lost, and the revision goes backward",
 	})
 	Wiped = add(Outcome{
 		Name: "wiped cluster", Kind: faults.Wipe,
-		Text: "all keys, leases and users are lost",
+		Text: "all keys, leases, and users are lost",
 	})
 	Replaced = add(Outcome{
 		Name: "replaced member", Kind: faults.Replacement,
-		Text: "an endpoint is permanently gone, and the member list has a new one",
+		Text: "an endpoint is permanently gone, and a new one appears in the member list",
 	})
 )
 
@@ -187,12 +187,12 @@ var (
 var (
 	_ = add(Outcome{
 		Name: "graceful shutdown", Class: Never,
-		Text: "a member that is stopping fails a request, with or without effect",
+		Text: "a request fails because its member is shutting down, and might still take effect",
 		Err:  rpctypes.ErrGRPCStopped,
 	})
 	_ = add(Outcome{
 		Name: "lagging leader", Class: Never,
-		Text: "a new leader is too far behind to serve a request about a lease",
+		Text: "a new leader is too far behind to serve a lease request",
 		Err:  rpctypes.ErrGRPCTimeoutWaitAppliedIndex,
 	})
 	_ = add(Outcome{
@@ -201,7 +201,7 @@ var (
 	})
 	_ = add(Outcome{
 		Name: "corruption alarm", Class: Never,
-		Text: "a member has other data than the rest",
+		Text: "one member's data differs from the others'",
 		Err:  rpctypes.ErrGRPCCorrupt,
 	})
 	_ = add(Outcome{
@@ -211,6 +211,6 @@ var (
 	})
 	_ = add(Outcome{
 		Name: "rejected connection", Class: Never,
-		Text: "TLS, DNS or a proxy fails",
+		Text: "TLS, DNS, or a proxy fails",
 	})
 )

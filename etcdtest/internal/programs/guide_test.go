@@ -136,7 +136,7 @@ var progressLine = regexp.MustCompile(`.*(etcdtest: so far: |The search stopped 
 // lastLines matches the name of the package and its duration.
 var lastLines = regexp.MustCompile(`(?ms)^(FAIL|PASS)$.*`)
 
-var variableParts = regexp.MustCompile(`\(\d+\.\d+s\)|To (see it|replay the cluster): .*|\w+\.go:\d+|← \d+`)
+var variableParts = regexp.MustCompile(`\(\d+\.\d+s\)|(HTML report|To replay the cluster): .*|\w+\.go:\d+|← \d+`)
 
 // equalOutput compares two outputs, ignoring durations, line numbers and the names of temporary files.
 func equalOutput(a, b string) bool {

@@ -62,13 +62,13 @@ func describe(s goruntime.Stall) string {
 	case goruntime.Busy:
 		if s.IsCrawling {
 			return "virtual time passes too slowly, because a goroutine polls with a tiny timer" + where +
-				". Let it wait for a millisecond or more"
+				". Make it wait at least a millisecond"
 		}
 		return fmt.Sprintf("a goroutine computed for %v without waiting%s", maxBusyCPU, where)
 	case goruntime.Mutex:
 		if goruntime.HasDurableMutexes() {
 			return "a goroutine waits for a mutex" + where +
-				", which one from outside the test holds or wants. " + Remedy
+				", which a goroutine outside the test holds or is waiting for. " + Remedy
 		}
 		if holders := locations(s.Bubble, waitsForResponse); len(holders) > 0 {
 			where += ", while another waits for a response at " + strings.Join(holders[:min(len(holders), 3)], " or ")
@@ -79,7 +79,7 @@ func describe(s goruntime.Stall) string {
 	case goruntime.Outside:
 		if slices.ContainsFunc(s.Culprits, func(g goruntime.Goroutine) bool { return g.Calls("net.") }) {
 			return "a goroutine waits for the real network" + where +
-				". Use one in memory, such as httptest.NewTestServer (Go 1.27), net.Pipe or gRPC's bufconn"
+				". Use an in-memory one, such as httptest.NewTestServer (Go 1.27), net.Pipe, or gRPC's bufconn"
 		}
 		return "a goroutine waits for I/O, or for a channel that was made outside the test" + where + ". " + Remedy
 	default:

@@ -47,7 +47,7 @@ func (n *narrator) applied(f Applied, now time.Duration) (s Step, isLate bool) {
 	}
 
 	s = n.responseStep(Returned{Request: f.Request, Response: f.Response}, p)
-	s.Title = "is executed after its error:"
+	s.Title = "takes effect after its error:"
 	s.Tone = figure.Unknown
 	return s, true
 }
@@ -147,7 +147,7 @@ func (n *narrator) errorStep(f Returned, p *progress) Step {
 	s.Response = FormatError(f.Err)
 	s.Tone = figure.Unknown
 	if p.isApplied {
-		s.Response += "; but it was executed at " + formatTime(p.appliedAt)
+		s.Response += ", but it was executed at " + formatTime(p.appliedAt)
 	} else {
 		s.Kind = figure.PendingRow
 	}
@@ -161,7 +161,7 @@ func FormatError(err error) string {
 	switch {
 	case isFromEtcd:
 	case errors.Is(err, context.Canceled), errors.Is(err, context.DeadlineExceeded): // as a member sees it
-		return "the client stops waiting, or lost its connection"
+		return "the client stopped waiting or lost its connection"
 	case s.Code() == codes.Canceled:
 		return canceledByClient
 	case s.Code() == codes.DeadlineExceeded:

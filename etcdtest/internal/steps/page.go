@@ -28,7 +28,7 @@ func (r Report) HTML(run string) string {
 	writeBlock(w, "faults", r.Faults)
 	writeQuotes(w, r.Quotes)
 	if url := labURL(run); url != "" {
-		w.Printf(`<p><a href="%s">Replay the cluster in the lab</a>, while <code>castaway play</code> runs. `+
+		w.Printf(`<p><a href="%s">Replay the cluster in the lab</a> (start <code>castaway play</code> first). `+
 			"The lab checks the cluster, not your program.</p>\n", url)
 	}
 
@@ -38,8 +38,8 @@ func (r Report) HTML(run string) string {
 		w.Printf("<h2>The program's log</h2>\n")
 		writeBlock(w, "log", r.Log)
 	}
-	writeSection(w, "To repeat it", r.Command)
-	writeSection(w, "To keep it as a test", r.Regression)
+	writeSection(w, "To reproduce", r.Command)
+	writeSection(w, "To add a regression test", r.Regression)
 	writeSection(w, "To accept it as a known finding", r.Acceptance)
 	return w.String()
 }
@@ -110,9 +110,9 @@ func writeQuotes(w *markup.Writer, quotes []Quote) {
 
 // writeHistory writes the steps with the markup of web/src/shared/figure/history.tsx, which figure.HistoryStyle styles.
 func (r Report) writeHistory(w *markup.Writer) {
-	w.Printf(`<p class="soft">Time runs down. A shaded step is %s%s.%s</p>`+"\n",
+	w.Printf(`<p class="soft">Time runs from top to bottom. A shaded step is %s%s.%s</p>`+"\n",
 		r.Marked(), textIf(r.IsSchedule, " from the default order"),
-		textIf(r.Hazard != nil, " The outlined steps are those listed above."))
+		textIf(r.Hazard != nil, " The steps listed above are outlined."))
 
 	sides := r.Steps.sides()
 	w.Printf(`<p class="k-headings" aria-hidden="true">`)

@@ -52,7 +52,7 @@ func (r Report) Marked() string {
 	if r.IsSchedule {
 		return "a deviation"
 	}
-	return "a fault, or its end"
+	return "the start or end of a fault"
 }
 
 // String returns the failure, its hazard, its faults, its steps, and the end of the log.
@@ -63,12 +63,12 @@ func (r Report) String() string {
 	}
 	text += r.Faults
 	if len(r.Steps) > 0 && (r.Hazard == nil || r.IsVerbose) {
-		text += "What happened (* is " + r.Marked() + "):\n" + r.Steps.String()
+		text += "What happened (* marks " + r.Marked() + "):\n" + r.Steps.String()
 	}
 
 	const maxLogLines = 20
 	if lines := slices.Collect(strings.Lines(r.Log)); len(lines) > maxLogLines {
-		text += "The end of the program's log (the page has more):\n"
+		text += "The end of the program's log (the HTML report shows more):\n"
 		text += Indent(strings.Join(lines[len(lines)-maxLogLines:], ""))
 	} else if len(lines) > 0 {
 		text += "The program's log:\n" + Indent(r.Log)

@@ -82,7 +82,7 @@ func (s Step) Place() string {
 		text += ", and " + english.Count(s.Repeats, "more time")
 	}
 	if s.Varies {
-		text += " with other numbers"
+		text += " with different values"
 	}
 	if s.LastAt > s.At {
 		text += " until " + formatTime(s.LastAt)
@@ -103,7 +103,7 @@ func (s Step) String() string {
 		text += " → " + response
 	}
 	if s.Mismatch != nil {
-		text += fmt.Sprintf("; a compare is false, as %s is %s", s.Mismatch.Subject, Clip(s.Mismatch.Actual.Text))
+		text += fmt.Sprintf("; a compare failed because %s is %s", s.Mismatch.Subject, Clip(s.Mismatch.Actual.Text))
 	}
 	if s.Revision > 0 {
 		text += fmt.Sprintf(" [revision %d]", s.Revision)

@@ -11,7 +11,7 @@ import (
 
 var (
 	seedFlag = flag.Uint64("castaway.seed", 0,
-		"run only this `seed`, to repeat a failure; a seed determines all random choices of a run")
+		"perform only the run with this `seed`, to reproduce a failure; the seed determines all random choices")
 	membersFlag = flag.Int("castaway.members", 0,
 		"etcdtest, rafttest: simulate a cluster of `n` members (default: set by the test)")
 	reportFlag = flag.String("castaway.report", "", "write the HTML report of the first failure to this `file`")
@@ -25,9 +25,9 @@ func init() {
 	flag.StringVar(&planFlags.First, "castaway.first-seed", "",
 		"start at this `seed`: a number, or \"random\" (default: CASTAWAY_FIRST_SEED, or 0)")
 	flag.StringVar(&planFlags.Shard, "castaway.shard", "",
-		"split the seeds among n machines, and run part `i/n`, counting from 0 (default: CASTAWAY_SHARD)")
+		"split the seeds among n machines and run part `i/n`, counting from 0 (default: CASTAWAY_SHARD)")
 	flag.StringVar(&planFlags.Budget, "castaway.for", "",
-		"keep starting new seeds for this `time` in each test, such as 10m (default: CASTAWAY_FOR)")
+		"keep trying new seeds for this much `time` in each test, such as 10m (default: CASTAWAY_FOR)")
 	flag.Var(&faultsFlag, "castaway.faults",
 		"etcdtest, rafttest: with -castaway.seed, inject only the faults with these `numbers`, such as 2,5, or none")
 }

@@ -82,7 +82,7 @@ func TestFlags(t *testing.T) {
 		{flags: "-castaway.seeds=2", want: command + "-castaway.seeds=2 -child=true\n"},
 		{flags: "-castaway.seeds=2 -castaway.faults=1", want: command + "-child=true -castaway.seed=1 -castaway.faults=2,5\n"},
 		{flags: "-castaway.report=no/such/directory", want: "(not saved: "},
-		{flags: "-castaway.faults=x", want: "expected the numbers", fails: true},
+		{flags: "-castaway.faults=x", want: "expected fault numbers", fails: true},
 		{flags: "-castaway.seeds=-1", want: "expected a positive number", fails: true},
 		{flags: "-castaway.first-seed=100 -castaway.shard=1/10", want: "[TestChild/seed=101 TestChild/seed=111]"},
 		{flags: "CASTAWAY_FIRST_SEED=5 CASTAWAY_SEEDS=4 CASTAWAY_SHARD=1/2", want: "[TestChild/seed=6 TestChild/seed=8]"},

@@ -44,7 +44,7 @@ func NewBuild(dir string) (*Build, error) {
 		return nil, errors.New("go test was given files instead of a package")
 	}
 	if match := unrecordedFlag.FindStringSubmatch(goCommandLine()); match != nil {
-		return nil, fmt.Errorf("go test was given -%s, without which it would build other code", match[1])
+		return nil, fmt.Errorf("go test was given -%s, which a rebuild can't reproduce", match[1])
 	}
 
 	for _, s := range info.Settings {

@@ -83,7 +83,7 @@ func IdentifyCall(t *testing.T) string {
 	}
 
 	if _, repeated := calls.LoadOrStore(id, nil); repeated {
-		t.Fatal("castaway: Run or Explore is called in a loop: give each call a subtest of its own, with t.Run")
+		t.Fatal("castaway: Run or Explore is called in a loop: use t.Run to give each call its own subtest")
 	}
 	t.Cleanup(func() { calls.Delete(id) })
 	return id

@@ -60,7 +60,7 @@ func NewSuite[R seedtest.Result](t testing.TB, count int) *seedtest.Suite[R] {
 
 	suite := seedtest.NewSuite[R](plan)
 	if suite.End() <= plan.First {
-		t.Fatal("castaway: there is no seed to test: check the option Seeds and the first seed")
+		t.Fatal("castaway: there is no seed to test: check the Seeds option and the first seed")
 	}
 	return suite
 }

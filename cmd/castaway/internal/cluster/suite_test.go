@@ -118,7 +118,7 @@ func TestSuite(t *testing.T) {
 			func(ctx context.Context, s *session, out io.Writer) (string, error) {
 				return putThen(60-10*int(s.trial.seed), func(s *session) string { return failIf(hasFault(s, "21")) })(ctx, s, out)
 			},
-			cli.StatusFailed, `--faults 21: fails\n.*--faults 21: fails\n.*these suffice:\n.*--seed 3 --faults 21 --`,
+			cli.StatusFailed, `--faults 21: fails\n.*--faults 21: fails\n.*these are enough:\n.*--seed 3 --faults 21 --`,
 			[3]int{3, 0, 0},
 		},
 		{
@@ -142,12 +142,12 @@ func TestSuite(t *testing.T) {
 			func(ctx context.Context, s *session, out io.Writer) (string, error) {
 				return putThen(10*int(s.trial.seed-1), pass)(ctx, s, out)
 			},
-			cli.StatusOK, `Not tested: 1 seed. In seed 1, no client.*PASS  2 seeds: 1 not tested, 1 passed\n`,
+			cli.StatusOK, `Not tested: 1 run. With seed 1, no client.*PASS  2 seeds: 1 not tested, 1 passed\n`,
 			[3]int{0, 0, 1},
 		},
 		{
 			"ends before any fault", "--seed 1 --faults 30", putThen(2, pass), cli.StatusUndecided,
-			`nothing was tested: in seed 1, the run had no fault with the number 30`,
+			`nothing was tested: with seed 1, the run had no fault number 30`,
 			[3]int{0, 1, 0},
 		},
 		{

@@ -82,7 +82,7 @@ test("a queue whose claims have no lease fails because of a crash, and the seed 
 
 test("a queue with leases passes, and each seed has the same hash when it runs again", async () => {
   const { summary, hashes } = await run(queue(true), { seeds: 8 });
-  expect(summary).toMatch(/^8 seeds passed.*\nRuns in which the program crashed: [4-8]/s);
+  expect(summary).toMatch(/^8 random runs passed.*\nRuns in which the program crashed: [4-8]/s);
   vi.stubEnv("CASTAWAY_FIRST_SEED", "4");
   expect([...(await run(queue(true), { seeds: 4 })).hashes]).toEqual([...hashes].slice(4));
 });

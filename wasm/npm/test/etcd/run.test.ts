@@ -62,7 +62,7 @@ test("a seed has the same hash each time, although the program leaves everything
   };
   const first = await run(program, { seeds: 2 });
   expect(first.summary).toMatch(
-    /^2 seeds passed.*\n.*porcupine.*\n.*unknown.*\n.*session was lost.*\n.*watch was compacted/,
+    /^2 random runs passed.*\n.*porcupine.*\n.*unknown.*\n.*session was lost.*\n.*watch was compacted/,
   );
   expect(new Set(first.hashes.values()).size).toBe(2);
   vi.stubEnv("CASTAWAY_SEED", "1");
@@ -341,7 +341,7 @@ test("a chosen fault that is skipped causes a warning, and the seed is untested 
   await choose("disconnect c1", "pause client c1 1s", "crash S1", "crash S1");
   expect(warn).toHaveBeenCalledExactlyOnceWith(
     expect.stringContaining(
-      "In seed 0, a fault didn't happen: crash S1: this was skipped because S1 is down",
+      "With seed 0, a fault didn't happen: crash S1: this was skipped because S1 is down",
     ),
   );
   warn.mockRestore();
@@ -438,13 +438,13 @@ test("a signal stops it", async () => {
 
 test("it rejects mistakes", async () => {
   await expect(run(() => {}, { seeds: 0 })).rejects.toThrow("seeds: expected an integer of at least 1");
-  await expect(run(() => {}, { without: ["fire"] })).rejects.toThrow('there is no kind of fault "fire"');
+  await expect(run(() => {}, { without: ["fire"] })).rejects.toThrow('unknown fault kind "fire"');
   await expect(run(() => run(() => {}), once)).rejects.toThrow("can't be nested");
   vi.useFakeTimers();
   await expect(run(() => {})).rejects.toThrow("call useRealTimers first");
   vi.useRealTimers();
   vi.stubEnv("CASTAWAY_FAULTS", "1;2");
-  await expect(run(() => {})).rejects.toThrow("CASTAWAY_FAULTS: expected the numbers of faults");
+  await expect(run(() => {})).rejects.toThrow("CASTAWAY_FAULTS: expected fault numbers");
 });
 
 test("instances are collected, and the process exits although a server was not closed", async () => {

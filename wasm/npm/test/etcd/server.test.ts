@@ -134,7 +134,7 @@ describe("a cluster", () => {
   test("rejects mistakes", async () => {
     await expect(startCluster({ members: 10 })).rejects.toThrow("members: expected an integer from 1 to 9");
     await expect(startCluster({ seed: 1.5 })).rejects.toThrow("seed: expected an integer");
-    await expect(startCluster({ without: ["fire"] })).rejects.toThrow('there is no kind of fault "fire"');
+    await expect(startCluster({ without: ["fire"] })).rejects.toThrow('unknown fault kind "fire"');
     await expect(startCluster({ member: 5 } as never)).rejects.toThrow('there is no option "member"');
     const cluster = await closing(startCluster());
     await expect(cluster.do("crash S7")).rejects.toThrow("crash S7: ");
