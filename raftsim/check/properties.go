@@ -31,7 +31,7 @@ var clusterProperties = [...]property{
 
 // memberInvariants lists the properties that each Raft node checks itself.
 var memberInvariants = [...]property{
-	{"CommitInLog", "A member's commit index never decreases or goes past the end of its log."},
+	{"CommitInLog", "A running member's commit index never decreases or goes past the end of its log."},
 	{"OneVote", "A member votes for at most one candidate in a term."},
 	{"DurableInLog", "Every entry that a member considers saved is in its log and has been synced."},
 	{"ProgressInLog", "A leader's view of its followers' logs is consistent with its own log."},

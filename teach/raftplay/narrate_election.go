@@ -98,7 +98,7 @@ func (r *Recorder) describeFollower(e *trace.Event) {
 	switch {
 	case isRecent && (r.winner != 0 || r.SummarizesReplication):
 	case leader != 0 && e.Before == raft.PreCandidate && hasKeptTerm && r.ExplainsSettings:
-		follows += ". Thanks to PreVote, it never started a new term"
+		follows += ". With PreVote, asking for votes didn’t start a new term"
 		r.addAbout(e.Member, "follows "+follows, "follow "+follows)
 	case r.SummarizesReplication:
 	case leader != 0 && (isNewTerm || wasCandidate):

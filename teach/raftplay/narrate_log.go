@@ -187,7 +187,7 @@ func (r *Recorder) describeErasure(removed []raft.Entry) {
 		if HasSucceeded(&op) {
 			r.add("But %s already got an OK for %s.", DisplayName(op.Name), r.nameWrite(request)).Tone = ToneNo
 		} else if !op.Effect.Applied && r.world.Violation() == nil {
-			r.add("Discarding %s is safe because %s never got an OK for it.",
+			r.add("Discarding %s is safe because it was never applied, and %s never got an OK for it.",
 				r.nameWrite(request), DisplayName(op.Name))
 		}
 	}

@@ -467,11 +467,11 @@ func TestHealthChecksDoNotHideOtherRequests(t *testing.T) {
 func TestHeadlineOfALeaderThatIsCutOff(t *testing.T) {
 	withLab(t, func(l *lab) {
 		l.must(commandOf("isolate S1"))
-		l.checkSays("= S1 leads but can’t reach a quorum.")
+		l.checkSays("= S1 leads but has no quorum behind it.")
 
 		l.do(protocol.CmdExample, "5")
 		l.must(commandOf("isolate S2"))
-		l.checkOmits("can’t reach a quorum")
+		l.checkOmits("has no quorum behind it")
 	})
 }
 

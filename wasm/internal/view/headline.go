@@ -144,7 +144,7 @@ func describeValues(w *raftsim.World, f *protocol.Frame) string {
 	isStored := !pairs[leader].IsMissing
 	switch isMoving := f.Beat.Kind == protocol.BeatMove || f.Beat.Kind == protocol.BeatRealTime; {
 	case isMoving && w.Config().Bug == "" && !w.Inspector().HasWorkingLeader():
-		return leader + " leads but can’t reach a quorum."
+		return leader + " leads but has no quorum behind it."
 	case isMoving:
 		return leader + " leads."
 	case len(differing) > 0:

@@ -57,7 +57,7 @@ export interface Persistence {
  * counter that you can use to read or watch earlier states.
  *
  * Keys and values are returned as `T`, which is a string by default and a Uint8Array for `store.bytes`. Invalid
- * arguments cause a TypeError, and all other failures cause a StoreError.
+ * arguments cause a TypeError, and failures of the store cause a StoreError.
  *
  * @example
  * const store = await open("data");

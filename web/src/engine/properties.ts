@@ -16,7 +16,7 @@ export const meanings: Readonly<Record<string, string>> = {
   "Responsiveness": "Without faults, every request gets a response.",
   "Progress": "Simulated time keeps advancing: the members never get stuck in an endless loop.",
   "StateIsPossible": "A member never gets into a state that Raft rules out.",
-  "CommitInLog": "A member's commit index never decreases or goes past the end of its log.",
+  "CommitInLog": "A running member's commit index never decreases or goes past the end of its log.",
   "OneVote": "A member votes for at most one candidate in a term.",
   "DurableInLog": "Every entry that a member considers saved is in its log and has been synced.",
   "ProgressInLog": "A leader's view of its followers' logs is consistent with its own log.",
