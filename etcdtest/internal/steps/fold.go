@@ -15,7 +15,7 @@ func (l List) Fold() List { return slices.Clone(l).fold() }
 // fold is like Fold, but overwrites l.
 func (l List) fold() List {
 	l = l.merge(l.keys((*Step).exactKey), make([]bool, len(l)))
-	if len(l) > maxExact || slices.ContainsFunc(l, func(s Step) bool { return s.Varies }) {
+	if len(l) > maxExact || slices.ContainsFunc(l, func(s Step) bool { return s.LastText != "" }) {
 		shapes := l.keys((*Step).shapeKey)
 		l = l.merge(shapes, l.nearTrouble(shapes))
 	}
@@ -113,7 +113,11 @@ func (l List) merge(keys []key, isExempt []bool) List {
 		first := &merged[j]
 		first.Repeats += 1 + s.Repeats
 		first.LastAt = max(first.LastAt, s.At, s.LastAt)
-		first.Varies = first.Varies || s.Varies || first.exactKey() != s.exactKey()
+		if s.LastText != "" {
+			first.LastText = s.LastText
+		} else if first.LastText != "" || first.exactKey() != s.exactKey() {
+			first.LastText = s.describe()
+		}
 	}
 	return merged
 }

@@ -28,11 +28,11 @@ type Step struct {
 	Fact    FactID `json:",omitempty"`
 	IsCited bool   `json:",omitempty"`
 
-	// Repeats is the number of steps that have been merged into this one, of which the last was at LastAt. Varies is
-	// set if some had other numbers.
-	Repeats int           `json:",omitempty"`
-	LastAt  time.Duration `json:",omitempty"`
-	Varies  bool          `json:",omitempty"`
+	// Repeats is the number of steps that have been merged into this one, of which the last was at LastAt. If
+	// some had other numbers, LastText describes that last one.
+	Repeats  int           `json:",omitempty"`
+	LastAt   time.Duration `json:",omitempty"`
+	LastText string        `json:",omitempty"`
 	// Omitted is the number of steps that are missing before this one.
 	Omitted int `json:",omitempty"`
 }
@@ -81,11 +81,11 @@ func (s Step) Place() string {
 	if s.Repeats > 0 {
 		text += ", and " + english.Count(s.Repeats, "more time")
 	}
-	if s.Varies {
-		text += " with different values"
-	}
 	if s.LastAt > s.At {
 		text += " until " + formatTime(s.LastAt)
+	}
+	if s.LastText != "" {
+		text += ", ending with " + s.LastText
 	}
 	return strings.TrimLeft(text, ", ")
 }
@@ -94,11 +94,19 @@ func formatTime(d time.Duration) string { return d.Round(time.Millisecond).Strin
 
 // String describes the step on one line.
 func (s Step) String() string {
-	text := s.Title + " " + Clip(s.Request)
+	text := s.describe()
 	if s.Kind != figure.EventRow {
 		text = s.Sender() + ": " + text
 	}
+	if s.Place() != "" {
+		text += " (" + s.Place() + ")"
+	}
+	return escape.Line(strings.Join(strings.Fields(text), " "))
+}
 
+// describe returns the step's request and its outcome.
+func (s Step) describe() string {
+	text := strings.TrimSpace(s.Title + " " + Clip(s.Request))
 	if response := strings.Trim(s.Status+": "+Clip(s.Response), ": "); response != "" {
 		text += " → " + response
 	}
@@ -110,10 +118,7 @@ func (s Step) String() string {
 	} else if s.ReadAt > 0 {
 		text += fmt.Sprintf(" [read at revision %d]", s.ReadAt)
 	}
-	if s.Place() != "" {
-		text += " (" + s.Place() + ")"
-	}
-	return escape.Line(strings.Join(strings.Fields(text), " "))
+	return text
 }
 
 // List holds steps in the order of time.

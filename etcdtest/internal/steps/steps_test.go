@@ -37,6 +37,22 @@ func TestFold(t *testing.T) {
 	}
 }
 
+func TestFoldedStepsShowTheirLastValues(t *testing.T) {
+	for values, want := range map[string]string{
+		"7 7 7":               "put n 7 (and 2 more times)",
+		numbers(1, 50):        "put n 1 (and 47 more times, ending with put n 48)",
+		numbers(1, 50) + "1 ": "put n 1 (and 48 more times, ending with put n 49)",
+	} {
+		var list List
+		for value := range strings.FieldsSeq(values) {
+			list = append(list, Step{Row: figure.Row{Kind: figure.EventRow, Title: "put", Request: "n " + value}})
+		}
+		if got := list.Fold().Fold()[0].String(); got != want {
+			t.Errorf("%s: got %q, want %q", values, got, want)
+		}
+	}
+}
+
 func numbers(first, last int) (text string) {
 	for n := first; n <= last; n++ {
 		text += fmt.Sprint(n, " ")
