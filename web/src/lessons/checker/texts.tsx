@@ -76,8 +76,7 @@ export function Names() {
         </p>
         <p>
           etcd pays that price, except for <b>serializable</b> reads, which may be stale.{" "}
-          <b>Sequential consistency</b> allows “Old news” too, since it only keeps each person’s own requests
-          in order.
+          <b>Sequential consistency</b> allows “Old news” too, since it keeps only each person’s order.
         </p>
       </>
     ),
