@@ -21,7 +21,7 @@ function addFiles(component, directories, fallback) {
   const files = directories.flatMap((dir) => readdirSync(dir).filter(isNotice).map((name) => join(dir, name)));
   for (const file of files) add(component, read(file));
   if (files.length > 0) return;
-  if (!fallback) throw new Error(`${component} has no licence in ${directories[0]}: check that it may be distributed`);
+  if (!fallback) throw new Error(`${component} has no license in ${directories[0]}: check that it may be distributed`);
   add(component, fallback);
 }
 
@@ -58,5 +58,5 @@ else addSite();
 if (artifact.includes("/")) addGoModules(artifact, "page", "./cmd/castaway");
 
 const rule = "=".repeat(80);
-console.log("Castaway includes the following third-party software, under these licences.");
+console.log("Castaway includes the following third-party software, under these licenses.");
 for (const [text, components] of notices) console.log(["", rule, ...components, rule, "", text].join("\n"));
