@@ -323,7 +323,7 @@ func init() {
 			options: options{etcdtest.Accept("see #1", "never works")}, fails: true, unwanted: "To accept",
 		},
 		"without-reason": {
-			test: putOnce, options: options{etcdtest.Accept("", "not saved")}, fails: true, want: []string{"expected a reason"},
+			test: putOnce, options: options{etcdtest.Accept("", "not saved")}, fails: true, want: []string{"needs a reason"},
 		},
 		"everything": {
 			test: putOnce, options: options{etcdtest.Accept("see #1", "*")}, fails: true, want: []string{"needs a reason and part"},

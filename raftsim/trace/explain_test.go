@@ -138,7 +138,7 @@ func TestFollowUpCompaction(t *testing.T) {
 	c := raftsim.DefaultConfig(1)
 	c.Clients = []raftsim.Client{{Name: "you", Manual: true, Timeout: unit.Second}}
 	c.Schedule = []action.Scheduled{{At: 1, Action: action.Invoke{Client: "you", Member: 1, Request: txn, Then: txn}}}
-	if err := c.Validate(); err == nil || !strings.Contains(err.Error(), "only a compaction") {
+	if err := c.Validate(); err == nil || !strings.Contains(err.Error(), "expected a compaction") {
 		t.Errorf("another transaction may follow: %v", err)
 	}
 }
