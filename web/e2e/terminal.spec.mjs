@@ -153,7 +153,7 @@ test("the recipes, by mouse", async ({ page }) => {
   await expect(page.locator(".why")).toHaveCount(0); // the last transaction has succeeded
   await run(page, `txn --compare 'mod("demo2/stock") = "4"' --else 'get demo2/stock'`);
   await expect(page.locator(".why")).toContainText(
-    /expected4≠actual5.*no new revision.*So only get demo2\/stock ran/,
+    /expected4≠actual5.*no new revision.*only get demo2\/stock ran/,
   );
   await page.getByRole("button", { name: /^demo2\/stock = 19/ }).hover();
   await expect(page.locator(".k-target:hover")).toHaveText(
