@@ -3,6 +3,7 @@ package model
 import (
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/linearize/history"
@@ -98,10 +99,14 @@ func listAdapter(insert string) func([]history.Entry, Initial) *adapter[listStat
 		return s, err
 	}
 
-	return func(_ []history.Entry, initial Initial) *adapter[listState, listInput, any] {
+	return func(entries []history.Entry, initial Initial) *adapter[listState, listInput, any] {
 		a := &adapter[listState, listInput, any]{model: listModel, parse: parse, initialState: initialState}
-		if !initial.allKeys.given && len(initial.keys) == 0 { // in a projection, nothing would remove initial elements
+		startsEmpty := !initial.allKeys.given && len(initial.keys) == 0
+		if startsEmpty { // in a projection, nothing would remove initial elements
 			a.projections = valueProjections
+		}
+		if startsEmpty && insert == "enqueue" && enqueuesDistinctValues(entries) {
+			a.model.Feasible = queueFeasible
 		}
 		return a
 	}
@@ -109,14 +114,25 @@ func listAdapter(insert string) func([]history.Entry, Initial) *adapter[listStat
 
 // valueProjections follows each removed value on its own, which shows if it was removed more often than inserted.
 func valueProjections(ops []linearize.Event[listInput, any]) (list []projection[listInput, any]) {
+	var removed []any
 	isListed := map[any]bool{}
+	remaining := map[any]int{}
 	for i := range ops {
 		value := ops[i].Output
-		if ops[i].Outcome != linearize.Completed || value == nil || isListed[value] {
-			continue
+		if inserted := ops[i].Input.value; inserted != nil && ops[i].Outcome != linearize.Refused {
+			remaining[inserted]++
+		} else if ops[i].Outcome == linearize.Completed && value != nil {
+			remaining[value]--
+			if !isListed[value] {
+				isListed[value] = true
+				removed = append(removed, value)
+			}
 		}
-		isListed[value] = true
+	}
 
+	// A long history doesn't have the budget for every value, so start with those that were removed too often.
+	slices.SortStableFunc(removed, func(a, b any) int { return min(remaining[a], 0) - min(remaining[b], 0) })
+	for _, value := range removed {
 		apply := func(op *linearize.Event[listInput, any]) bool {
 			return op.Input.value == value || (op.Outcome == linearize.Completed && op.Output == value)
 		}
