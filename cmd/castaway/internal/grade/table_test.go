@@ -4,6 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"runtime"
+	"runtime/debug"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -238,6 +240,10 @@ func TestProseIsNoTable(t *testing.T) {
 
 // The bound is on all allocations, which unlike peak memory don't depend on when the garbage collector runs.
 func TestLargeTables(t *testing.T) {
+	// The race detector disables optimizations that save allocations, so only the errors are checked with it.
+	info, _ := debug.ReadBuildInfo()
+	hasRaceDetector := slices.Contains(info.Settings, debug.BuildSetting{Key: "-race", Value: "true"})
+
 	const mib = 1 << 20
 	start := expand("id,link\nanna,WIN\n")
 	for _, c := range []struct {
@@ -258,7 +264,7 @@ func TestLargeTables(t *testing.T) {
 		if (err == nil) != (c.wantErr == "") || !strings.Contains(fmt.Sprint(err), c.wantErr) {
 			t.Errorf("%s: %v", c.name, err)
 		}
-		if allocated := after.TotalAlloc - before.TotalAlloc; allocated > c.maxAllocated {
+		if allocated := after.TotalAlloc - before.TotalAlloc; allocated > c.maxAllocated && !hasRaceDetector {
 			t.Errorf("%s: allocated %d MiB", c.name, allocated/mib)
 		}
 	}
