@@ -114,29 +114,32 @@ func listAdapter(insert string) func([]history.Entry, Initial) *adapter[listStat
 
 // valueProjections follows each removed value on its own, which shows if it was removed more often than inserted.
 func valueProjections(ops []linearize.Event[listInput, any]) (list []projection[listInput, any]) {
-	var removed []any
-	isListed := map[any]bool{}
-	remaining := map[any]int{}
-	for i := range ops {
-		value := ops[i].Output
-		if inserted := ops[i].Input.value; inserted != nil && ops[i].Outcome != linearize.Refused {
-			remaining[inserted]++
-		} else if ops[i].Outcome == linearize.Completed && value != nil {
-			remaining[value]--
-			if !isListed[value] {
-				isListed[value] = true
-				removed = append(removed, value)
-			}
-		}
-	}
-
-	// A long history doesn't have the budget for every value, so start with those that were removed too often.
-	slices.SortStableFunc(removed, func(a, b any) int { return min(remaining[a], 0) - min(remaining[b], 0) })
-	for _, value := range removed {
+	for _, value := range removedValues(ops) {
 		apply := func(op *linearize.Event[listInput, any]) bool {
 			return op.Input.value == value || (op.Outcome == linearize.Completed && op.Output == value)
 		}
 		list = append(list, projection[listInput, any]{subject: "the value " + history.Text(value), apply: apply})
 	}
 	return list
+}
+
+// removedValues lists each removed value once. Those that were removed more often than inserted come first, because a
+// long history doesn't have the budget to follow every value.
+func removedValues(ops []linearize.Event[listInput, any]) (values []any) {
+	insertions, removals := map[any]int{}, map[any]int{}
+	for i := range ops {
+		switch op := &ops[i]; {
+		case op.Input.value != nil && op.Outcome != linearize.Refused:
+			insertions[op.Input.value]++
+		case op.Output != nil && op.Outcome == linearize.Completed:
+			if removals[op.Output] == 0 {
+				values = append(values, op.Output)
+			}
+			removals[op.Output]++
+		}
+	}
+
+	excess := func(value any) int { return max(0, removals[value]-insertions[value]) }
+	slices.SortStableFunc(values, func(a, b any) int { return excess(b) - excess(a) })
+	return values
 }
