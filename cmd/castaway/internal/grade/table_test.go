@@ -240,7 +240,7 @@ func TestProseIsNoTable(t *testing.T) {
 
 // The bound is on all allocations, which unlike peak memory don't depend on when the garbage collector runs.
 func TestLargeTables(t *testing.T) {
-	// The race detector disables optimizations that save allocations, so only the errors are checked with it.
+	// With the race detector, the same code exceeds these bounds, so only the errors are checked then.
 	info, _ := debug.ReadBuildInfo()
 	hasRaceDetector := slices.Contains(info.Settings, debug.BuildSetting{Key: "-race", Value: "true"})
 
