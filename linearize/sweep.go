@@ -5,8 +5,8 @@ import (
 	"math"
 	"math/bits"
 	"slices"
-	"strings"
 
+	"github.com/castaway-kv/castaway/internal/english"
 	"github.com/castaway-kv/castaway/linearize/internal/format"
 )
 
@@ -557,15 +557,11 @@ func formatState(state any) string {
 	return format.Shorten(fmt.Sprint(state))
 }
 
-// formatAlternatives returns a list such as "1, 2 or 3".
+// formatAlternatives returns a list such as "1, 2, or 3".
 func formatAlternatives(texts []string) string {
 	const maxListed = 4
-	last := len(texts) - 1
-	switch {
-	case last == 0:
-		return texts[0]
-	case last > maxListed:
-		return fmt.Sprintf("%s or %d others", strings.Join(texts[:maxListed], ", "), len(texts)-maxListed)
+	if others := len(texts) - maxListed; others > 1 {
+		texts = append(texts[:maxListed:maxListed], fmt.Sprintf("%d others", others))
 	}
-	return strings.Join(texts[:last], ", ") + " or " + texts[last]
+	return english.Alternatives(texts)
 }

@@ -134,7 +134,7 @@ func (x *Client) validate(c *Config) error {
 func (x *Client) validateRole() error {
 	switch {
 	case x.Workload == nil && x.Watch == nil && !x.Manual:
-		return fmt.Errorf("nothing to do: set Workload, Watch or Manual")
+		return fmt.Errorf("nothing to do: set Workload, Watch, or Manual")
 	case x.Manual && (x.Workload != nil || x.Watch != nil):
 		return fmt.Errorf("manual: a manual client has neither a workload nor a watch")
 	case x.Workload != nil && x.Watch != nil:

@@ -226,7 +226,7 @@ func (c *Config) Validate() error {
 		return fmt.Errorf("clocks drift: %d millionths are not between 0 and %d", c.Clocks.Drift, unit.MaxDrift)
 	}
 	if s := c.Snapshots; s.Every < 0 || s.Keep < 0 || s.Chunk < 1 {
-		return fmt.Errorf("snapshots: every %d, keep %d, chunk %d: they must be at least 0, 0 and 1",
+		return fmt.Errorf("snapshots: every %d, keep %d, chunk %d: they must be at least 0, 0, and 1",
 			s.Every, s.Keep, s.Chunk)
 	}
 	if c.CorruptCheckTime < 0 || c.CorruptCheckTime > unit.MaxDuration {

@@ -105,7 +105,7 @@ func prepareSearch(t *testing.T) {
 	}
 
 	if _, err := goruntime.Goroutines(); err != nil {
-		fmt.Fprintf(os.Stderr, "warning: %v, so it can't explain deadlocks, hangs and panics.\n", err)
+		fmt.Fprintf(os.Stderr, "warning: %v, so it can't explain deadlocks, hangs, and panics.\n", err)
 	}
 }
 

@@ -226,7 +226,7 @@ func (s *seedSearch) findFailure() *trace.Run {
 		}
 
 		// The log of a test is lost if it is interrupted, unlike its standard output.
-		fmt.Printf("%s: seed %d fails. %s. Shrinking for up to %v.\n",
+		fmt.Printf("%s fails with seed %d. %s. Shrinking for up to %v.\n",
 			s.t.Name(), run.Seed, explain.Headline(run.Finding), maxShrinkTime)
 		deadline = time.Now().Add(*maxShrinkTime)
 		return s.inspect(s.shrink(run, deadline), deadline)

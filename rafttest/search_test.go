@@ -46,7 +46,7 @@ func TestShrinking(t *testing.T) {
 		return
 	}
 
-	announced := regexp.MustCompile(`^TestShrinking: seed \d+ fails\. NoPanic is violated\. Shrinking for up to`)
+	announced := regexp.MustCompile(`^TestShrinking fails with seed \d+\. NoPanic is violated\. Shrinking for up to`)
 	for mode, wantStopped := range map[string]bool{"no time": true, "enough time": false} {
 		output := failingChild(t, mode)
 		if !announced.MatchString(output) || strings.Contains(output, "Shrinking stopped early") != wantStopped {

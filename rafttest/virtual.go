@@ -194,7 +194,7 @@ func (s *testSearch) interpret(task testTask, exit gotest.Exit[testRecord], err 
 		r.Raise(seedtest.Undecided, r.Stall)
 	case !r.Began:
 		r.Raise(seedtest.Undecided, fmt.Sprintf("Its process exited before the test began (%v). "+
-			"Each seed runs init and TestMain again.", exit.State))
+			"Each run executes init and TestMain again.", exit.State))
 	case exit.State.ExitCode() < 0 && !hasPanicked && (r.End == nil || !r.End.Failed):
 		r.Raise(seedtest.Undecided, fmt.Sprintf("Its process was killed (%v), perhaps for lack of memory.", exit.State))
 	case r.End != nil && !r.End.Failed && exit.State.Success():

@@ -25,7 +25,7 @@ func (s *testSearch) reportPass(c seedtest.Conclusion[*testResult]) {
 		all.Add(trace.Coverage{Polling: r.Polling})
 	}
 	logf(s.t, "%s%s passed, in %v of virtual time.",
-		c.Cause.output, english.Count(len(c.Tested), "seed"), length.Round(time.Millisecond))
+		c.Cause.output, english.Count(len(c.Tested), "run"), length.Round(time.Millisecond))
 
 	warnings := slices.Concat(c.Warnings, trace.FormatPolling(all.Polling))
 	if s.rebuildFailure != "" {
@@ -44,12 +44,11 @@ func (s *testSearch) reportFailure(r *testResult, passed int) {
 	label := "To try it again"
 	if r.Verdict == seedtest.Failed {
 		// The log of a test is lost if it is interrupted, unlike its standard output.
-		fmt.Printf("%s: seed %d fails. Running it again.\n", s.t.Name(), r.Seed)
+		fmt.Printf("%s fails with seed %d. Running it again.\n", s.t.Name(), r.Seed)
 		var repeated, runs int
 		r, repeated, runs = s.repeat(r)
 		f.Headline = r.formatHeadline()
-		f.Summary = fmt.Sprintf("It failed in the same way in %d of %d further runs. %s passed.",
-			repeated, runs, english.Count(passed, "other seed"))
+		f.Summary = fmt.Sprintf("It failed in the same way in %d of %d further runs.", repeated, runs)
 		switch repeated {
 		case repetitions:
 			label = "To reproduce"
@@ -59,8 +58,9 @@ func (s *testSearch) reportFailure(r *testResult, passed int) {
 			f.Notes = []string{"The command below might pass. The seed doesn't control select, map order, " +
 				"math/rand/v2, mutexes in libraries, or a build with -race."}
 		}
-	} else if passed > 0 {
-		f.Summary += " " + english.Count(passed, "other seed") + " passed."
+	}
+	if passed > 0 {
+		f.Summary += " It passed with " + english.Count(passed, "other seed") + "."
 	}
 
 	f.Causes = r.causes()

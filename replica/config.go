@@ -60,7 +60,7 @@ func (c *Config) validate() error {
 	case !c.Rules.allSet():
 		return errors.New("replica: Config.Rules must be set; see DefaultConfig")
 	case c.Standalone && (len(c.Members.Voters)+len(c.Members.Learners) > 1 || c.Core != nil || c.Raft.CheckInvariants):
-		return errors.New("replica: Config.Standalone excludes peers, Core and CheckInvariants, which need the log")
+		return errors.New("replica: Config.Standalone excludes peers, Core, and CheckInvariants, which need the log")
 	case c.Machine.Lease.Rules.Expired == nil || c.Machine.Watch.Rules.MayReportProgress == nil:
 		return errors.New("replica: Config.Machine must be set; see DefaultConfig")
 	}

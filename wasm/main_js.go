@@ -23,7 +23,7 @@ var services = map[string]func() service{
 
 func main() {
 	if len(os.Args) != 2 || services[os.Args[1]] == nil {
-		fmt.Fprintln(os.Stderr, "the engine takes one argument: lab, search, many-runs or tables")
+		fmt.Fprintln(os.Stderr, "the engine takes one argument: lab, search, many-runs, or tables")
 		os.Exit(2)
 	}
 	serve := services[os.Args[1]]()

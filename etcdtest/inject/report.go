@@ -84,7 +84,7 @@ func (r *Result) Hazard() *steps.Hazard {
 func (r *Result) Report(output, shrinking string) steps.Report {
 	verdict := fmt.Sprintf("The program fails with seed %d:", r.Seed)
 	if r.Verdict != seedtest.Failed {
-		verdict = fmt.Sprintf("Seed %d says nothing about the program:", r.Seed)
+		verdict = fmt.Sprintf("The run with seed %d says nothing about the program:", r.Seed)
 	}
 	return steps.Report{
 		Verdict: verdict, Output: output + r.Reason, Faults: shrinking, Steps: r.Steps, Hazard: r.Hazard(),

@@ -212,7 +212,7 @@ func TestCheckSaysWhatWasChecked(t *testing.T) {
 
 		time.Sleep(2 * time.Second)
 		must(t, c.Check())
-		if got, want := c.Checked().String(), "2 operations, 1 log entry and 1 watch event"; got != want {
+		if got, want := c.Checked().String(), "2 operations, 1 log entry, and 1 watch event"; got != want {
 			t.Errorf("checked %q, want %q", got, want)
 		}
 		if c.records.spool.file != nil || c.actions.lines.file != nil {

@@ -169,7 +169,7 @@ type runner struct {
 // testSeed runs checkSeed. It reports if seed can't be run, or if the user's code ends the goroutine.
 func (r *runner) testSeed(t *testing.T, seed uint64) {
 	if seed >= r.suite.End() {
-		t.Skip("another seed ended the test")
+		t.Skip("another run ended the test")
 	}
 	p := &probe{calls: map[string]int{}}
 	defer r.addCalls(p)
@@ -321,11 +321,11 @@ func (r *runner) assess(seed uint64, o *fuzz.Outcome, checks check.List) *seedte
 	return result
 }
 
-// summarize logs how many seeds have passed, or have violated each property.
+// summarize logs how many runs have passed, or have violated each property.
 func (r *runner) summarize(t *testing.T) {
 	t.Helper()
 	if c := gotest.Conclude(t, "simtest", r.suite); c.Verdict == seedtest.Passed && r.reportGaps(t) {
-		r.reportPass(t, english.Count(len(c.Tested), "seed"))
+		r.reportPass(t, english.Count(len(c.Tested), "run"))
 	}
 
 	results := r.suite.Results()
@@ -337,7 +337,7 @@ func (r *runner) summarize(t *testing.T) {
 		}
 	}
 	for _, property := range slices.Sorted(maps.Keys(violations)) {
-		t.Logf("%d of %d seeds fail: %s", violations[property], len(results), property)
+		t.Logf("%d of %d runs fail: %s", violations[property], len(results), property)
 	}
 }
 
@@ -354,22 +354,22 @@ func (r *runner) reportGaps(t *testing.T) (hasVerdict bool) {
 		gotest.Announce(t, "simtest: ?  "+g.String())
 	}
 	if g := tally.Missing(); g != nil {
-		t.Errorf("simtest: NO VERDICT, because a fault happened in none of the seeds: %s", g.Text)
+		t.Errorf("simtest: NO VERDICT, because one of your faults never happened: %s", g.Text)
 		return false
 	}
 	return true
 }
 
-// reportPass logs how often the seeds have called each method of the state machine, and fails t if they missed one.
+// reportPass logs how often the runs have called each method of the state machine, and fails t if they missed one.
 // It warns of what could not be checked.
-func (r *runner) reportPass(t *testing.T, seeds string) {
+func (r *runner) reportPass(t *testing.T, runs string) {
 	t.Helper()
 	const warning = "simtest: warning: Not checked: "
 	if !r.hasSettled.Load() {
 		gotest.Announce(t, warning+"liveness, because no run met its conditions; see docs/reference/faults.md.")
 	}
 	if len(r.calls) == 0 {
-		t.Logf("simtest: %s passed.", seeds)
+		t.Logf("simtest: %s passed.", runs)
 		return
 	}
 
@@ -383,12 +383,12 @@ func (r *runner) reportPass(t *testing.T, seeds string) {
 	}
 	calls := "Calls: " + strings.Join(counts, ", ") + "."
 	if len(missed) > 0 {
-		t.Errorf("simtest: no pass, because %s never ran in %s. %s\n"+
+		t.Errorf("simtest: no pass, because nothing called %s in %s. %s\n"+
 			"Have a workload send kv.CommandRequests, some without Query: true, while the cluster can respond.",
-			english.List(missed), seeds, calls)
+			english.Alternatives(missed), runs, calls)
 		return
 	}
-	t.Logf("simtest: %s passed. %s", seeds, calls)
+	t.Logf("simtest: %s passed. %s", runs, calls)
 
 	if !r.hasQueries.Load() {
 		gotest.Announce(t, warning+"Query, because no client sent a kv.CommandRequest with Query: true.")

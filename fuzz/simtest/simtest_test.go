@@ -242,8 +242,8 @@ func TestMessages(t *testing.T) {
 		{"TestInjected", "random", `Apply is not deterministic(?s:.*)"many"`},
 		{"TestMisused", "workload", `not deterministic: two runs are identical for .*\s+first: .*\s+second: `},
 		{"TestMisused", "no machine", "Config.Machine is not set"},
-		{"TestMisused", "no command", `Apply never ran in 1 seed. Calls: Apply 0, Query [1-9]`},
-		{"TestMisused", "lost query", `Query never ran`},
+		{"TestMisused", "no command", `nothing called Apply in 1 run. Calls: Apply 0, Query [1-9]`},
+		{"TestMisused", "lost query", `nothing called Apply or Query in 1 run`},
 		{"TestQueueVariant", "nanoseconds", clockFinding},
 		{"TestQueueVariant", "nil clone", `seed 0: Clone\(\) returns nil\s+To reproduce`},
 		{"TestQueueVariant", "late nil clone", `second: Clone\(\) returns nil\n`},
@@ -355,8 +355,8 @@ func TestSkippedFault(t *testing.T) {
 }
 
 func TestFaultThatNeverHappens(t *testing.T) {
-	const want = "NO VERDICT, because a fault happened in none of the seeds: at 1ms isolate leader: this was skipped because"
-	if out, _ := runInjected(t, "1ms", "^TestSkippedFault$"); !strings.Contains(out, want) || strings.Contains(out, "seeds passed") {
+	const want = "NO VERDICT, because one of your faults never happened: at 1ms isolate leader: this was skipped because"
+	if out, _ := runInjected(t, "1ms", "^TestSkippedFault$"); !strings.Contains(out, want) || strings.Contains(out, "runs passed") {
 		t.Error(out)
 	}
 }

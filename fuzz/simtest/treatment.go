@@ -17,7 +17,7 @@ var treatments = []*treatment{
 	repetition,
 	{
 		"Query changes the state",
-		"a read that inserts, deletes, counts or sorts in place; a stale cache",
+		"a read that inserts, deletes, counts, or sorts in place; a stale cache",
 		omitInFirst(query),
 	},
 	{
@@ -66,7 +66,7 @@ const (
 	clockFinding    = "the state machine depends on the clock"
 	clockAdvice     = "time.Now or time.Since, instead of a time in the command"
 	sharingFinding  = "Clone shares state with the original"
-	sharingAdvice   = "a map, slice or pointer that is not copied, also inside another one; a global variable"
+	sharingAdvice   = "a map, slice, or pointer that is not copied, also inside another one; a global variable"
 	receiverFinding = "Restore depends on the state of its receiver"
 	receiverAdvice  = "decoding into the receiver's maps or fields, which merges two states; a cache that is not reset"
 )

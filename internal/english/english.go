@@ -7,12 +7,18 @@ import (
 	"unicode"
 )
 
-// List returns "a", "a and b" or "a, b and c".
-func List(items []string) string {
-	if n := len(items) - 1; n > 0 {
-		return strings.Join(items[:n], ", ") + " and " + items[n]
+// List joins items with "and" and the serial comma: "a and b", or "a, b, and c".
+func List(items []string) string { return join(items, "and") }
+
+// Alternatives joins items with "or" and the serial comma: "a or b", or "a, b, or c".
+func Alternatives(items []string) string { return join(items, "or") }
+
+func join(items []string, conjunction string) string {
+	if len(items) <= 2 {
+		return strings.Join(items, " "+conjunction+" ")
 	}
-	return strings.Join(items, "")
+	last := len(items) - 1
+	return strings.Join(items[:last], ", ") + ", " + conjunction + " " + items[last]
 }
 
 // Capitalize returns text with its first letter in upper case, if that is an ASCII letter.

@@ -67,7 +67,7 @@ func TestConclude(t *testing.T) {
 		verdict Verdict
 		text    string
 	}{
-		{"", Untested, "no seed ran"},
+		{"", Untested, "there were no runs"},
 		{"passed passed", Passed, "2 tested []"},
 		{"warned warned", Passed, "warning: 2 runs. With seed 0, it is weak"},
 		{"short short", Untested, "nothing was tested: with seed 0, no fault affected any of the program's requests or watches"},

@@ -168,7 +168,7 @@ type Conclusion[R Result] struct {
 // as untested. Otherwise it gets the greatest verdict of its seeds. It must not be called during Run.
 func (s *Suite[R]) Conclude() (c Conclusion[R]) {
 	var warnings warningList
-	reason := "no seed ran"
+	reason := "there were no runs"
 
 	// If a program sends few requests, some seeds are idle by chance: no random fault reaches the program. The user
 	// can't act on that, so idle seeds get a warning only if there are many.

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/castaway-kv/castaway/internal/english"
 	"github.com/castaway-kv/castaway/internal/spell"
 )
 
@@ -59,16 +60,7 @@ func UnknownWord(kind, word string, validWords []string) error {
 	if near := Nearest(word, validWords); near != "" {
 		return fmt.Errorf("unknown %s %s: did you mean %q?", kind, Quote(word), near)
 	}
-	return fmt.Errorf("unknown %s %s: expected %s", kind, Quote(word), OneOf(validWords))
-}
-
-// OneOf joins words as alternatives for an error message: "a, b or c".
-func OneOf(words []string) string {
-	if len(words) == 1 {
-		return words[0]
-	}
-	last := len(words) - 1
-	return strings.Join(words[:last], ", ") + " or " + words[last]
+	return fmt.Errorf("unknown %s %s: expected %s", kind, Quote(word), english.Alternatives(validWords))
 }
 
 // Nearest returns the element of validWords with the smallest edit distance to typo, or "" if none is close.

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/castaway-kv/castaway/internal/english"
 )
 
 // Reader consumes the words of a line one by one, and tracks the position for errors.
@@ -80,7 +82,7 @@ func (r *Reader) ExpectEnd() error {
 func (r *Reader) Choice(kind string, validWords ...string) (string, error) {
 	if r.Done() {
 		// Next fails, and lists the valid words.
-		return r.Next(OneOf(validWords))
+		return r.Next(english.Alternatives(validWords))
 	}
 
 	text, _ := r.Next("")

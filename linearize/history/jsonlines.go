@@ -84,7 +84,7 @@ func (j *jsonReader) addLine(r *record) error {
 			return j.addEvent(r, eventType(kind))
 		}
 	default:
-		return fmt.Errorf("unknown type %s: use operation, or invoke, ok, fail and info; or history, band, applied",
+		return fmt.Errorf("unknown type %s: use operation, or invoke, ok, fail, and info; or history, band, applied",
 			quoteExcerpt(kind))
 	}
 

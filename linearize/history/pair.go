@@ -69,7 +69,7 @@ func newFileBuilder(options Options) *fileBuilder {
 // addEvent processes a call, a return, or an event of the nemesis.
 func (b *fileBuilder) addEvent(r *record, kind eventType) error {
 	if kind != eventInvoke && kind.outcome() == 0 {
-		return errorAt(r.line, "unknown type %s: use invoke, ok, fail or info", quoteExcerpt(string(kind)))
+		return errorAt(r.line, "unknown type %s: use invoke, ok, fail, or info", quoteExcerpt(string(kind)))
 	}
 	client, process := b.takeClient(r)
 	if client == "" {

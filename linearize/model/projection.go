@@ -52,11 +52,11 @@ func (p *prepared[S, I, O]) checkProjections(v *linearize.Verdict, opts lineariz
 		v.Rule = found.Rule
 		v.Algorithm = found.Algorithm
 		v.Rationale = "the whole history has too many orders to try, but one part of it has no valid order"
-		reason := " about " + x.subject
+		reason := " contradicts what other operations show about " + x.subject
 		if p.formatMismatch != nil {
-			reason = ": " + p.formatMismatch(i, &p.ops[blamed])
+			reason = " can't be right: " + p.formatMismatch(i, &p.ops[blamed])
 		}
-		v.Reason = format.Operation(blamed, client, p.Describe(blamed)) + " can't be right" + reason
+		v.Reason = format.Operation(blamed, client, p.Describe(blamed)) + reason
 		return
 	}
 }

@@ -98,12 +98,12 @@ func (t *Tally) Missing() *GapGroup {
 func (g GapGroup) String() string {
 	text := FormatSeeds(g.Seeds) + ": " + g.Text
 	if g.varies {
-		text += fmt.Sprintf(" (in seed %d; the details vary)", g.Seeds[0])
+		text += fmt.Sprintf(" (with seed %d; the details vary)", g.Seeds[0])
 	}
 	return text
 }
 
-// FormatSeeds lists the first few seeds, as in "seeds 3, 7 and 12".
+// FormatSeeds lists the first few seeds, as in "seeds 3, 7, and 12".
 func FormatSeeds(seeds []uint64) string {
 	const maxListed = 10
 	var list []string

@@ -124,7 +124,7 @@ func cutOperator(s string) (kv.Operator, string, error) {
 			return o, rest, nil
 		}
 	}
-	return 0, "", fmt.Errorf("expected =, !=, < or > after the key, found %s", syntax.Quote(s))
+	return 0, "", fmt.Errorf("expected =, !=, <, or > after the key, found %s", syntax.Quote(s))
 }
 
 // cutOperand splits a possibly quoted operand off the start of s. An unquoted operand ends at the first of stopChars,

@@ -27,7 +27,7 @@ func (v *flagValues) options(command string) []syntax.Option {
 	fromKey := boolFlag("from-key", &v.fromKey, "the key and all keys after it")
 	prevKV := boolFlag("prev-kv", &v.prevKV, "also print what was stored before")
 	writeOut := syntax.Option{
-		Name: "write-out", Short: "w", Set: v.setOutput, Help: "also show revisions, versions and leases",
+		Name: "write-out", Short: "w", Set: v.setOutput, Help: "also show revisions, versions, and leases",
 	}
 
 	switch command {
@@ -40,7 +40,7 @@ func (v *flagValues) options(command string) []syntax.Option {
 			{Name: "order", Set: enumSetter("order", sortOrders, &get.Order), Help: "ASCEND or DESCEND"},
 			{
 				Name: "sort-by", Set: enumSetter("target", sortTargets, &get.Target),
-				Help: "KEY, VALUE, VERSION, CREATE or MODIFY",
+				Help: "KEY, VALUE, VERSION, CREATE, or MODIFY",
 			},
 			intFlag("min-mod-rev", &get.MinModRevision, "only keys last changed at this revision or later"),
 			intFlag("max-mod-rev", &get.MaxModRevision, "only keys last changed at this revision or earlier"),

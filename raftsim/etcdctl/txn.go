@@ -37,7 +37,7 @@ func (c *Command) parseTxn(r *syntax.Reader, depth int) error {
 	v := flagValues{txn: txnBuilder{depth: depth}}
 	args, err := c.parseFlags(r, "txn", &v)
 	if err == nil && len(args) > 0 {
-		err = fmt.Errorf("unexpected %s: expected --compare, --then, --else, --key or --action before it",
+		err = fmt.Errorf("unexpected %s: expected --compare, --then, --else, --key, or --action before it",
 			syntax.Quote(args[0]))
 	}
 
@@ -95,7 +95,7 @@ func parseTxnOp(text string, depth int) (kv.Request, error) {
 	if len(words) > 0 {
 		switch words[0].Text {
 		case "lease", "alarm", "watch", "compact", "compaction":
-			return nil, fmt.Errorf("%s can't be in a transaction: expected put, get, del or txn", words[0].Text)
+			return nil, fmt.Errorf("%s can't be in a transaction: expected put, get, del, or txn", words[0].Text)
 		}
 	}
 

@@ -130,7 +130,7 @@ func (v View) refuseAsUnhealthy(premise string) error {
 	return refuse(ErrUnhealthy, "%s", strings.Join(clauses, "; "))
 }
 
-// formatNames returns a list such as "S1, S2 and S3".
+// formatNames returns a list such as "S1, S2, and S3".
 func formatNames(members []raft.ID) string {
 	var names []string
 	for _, id := range members {

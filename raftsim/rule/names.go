@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/castaway-kv/castaway/internal/english"
 	"github.com/castaway-kv/castaway/internal/syntax"
 )
 
@@ -105,7 +106,7 @@ func (p *parser) unknownVariable(name, spelling string) error {
 	default:
 		return syntax.UnknownWord("variable", spelling, names)
 	}
-	return errors.New(spelling + reason + ": use " + syntax.OneOf(names))
+	return errors.New(spelling + reason + ": use " + english.Alternatives(names))
 }
 
 func (p *parser) hasMembers() bool { return p.variables[0].Type == Member }

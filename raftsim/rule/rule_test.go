@@ -111,7 +111,7 @@ func TestErrors(t *testing.T) {
 		"quorum min(votes) > 1":                     "expected ,",
 		"quorum votes ? true : false":               "? needs a condition",
 		"free-to-vote my.vote == 0":                 "== needs a member or none here, but found a number",
-		"free-to-vote my.vote == undefined":         "expected my.vote, candidate or none",
+		"free-to-vote my.vote == undefined":         "expected my.vote, candidate, or none",
 		"quorum " + strings.Repeat("(", 401):        "at most 400 characters",
 	} {
 		if _, _, err := Parse("rule " + statement); err == nil || !strings.Contains(err.Error(), want) {

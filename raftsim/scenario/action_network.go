@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/castaway-kv/castaway/internal/english"
 	"github.com/castaway-kv/castaway/internal/syntax"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim/action"
@@ -87,7 +88,7 @@ func parseLink(r *parser) (parsedAction, error) {
 	act := action.SetLink{A: a, B: b, OneWay: oneWay}
 	if r.Done() {
 		// Next fails, and says what is missing.
-		_, err := r.Next(syntax.OneOf(words))
+		_, err := r.Next(english.Alternatives(words))
 		return parsedAction{}, err
 	}
 	if r.Accept(resetLinkKeyword) {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/castaway-kv/castaway/internal/english"
 	"github.com/castaway-kv/castaway/internal/syntax"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
@@ -57,7 +58,7 @@ func parseClientStatement(r *parser) (string, error) {
 func parseClientNames(r *parser) (names []string, kind *clientKind, err error) {
 	seen := map[string]bool{}
 	for {
-		text, err := r.Next("a workload: " + syntax.OneOf(workloadNames()))
+		text, err := r.Next("a workload: " + english.Alternatives(workloadNames()))
 		if err != nil {
 			return nil, nil, suggestWorkload(names, err)
 		}

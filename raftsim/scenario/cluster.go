@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/castaway-kv/castaway/internal/english"
 	"github.com/castaway-kv/castaway/internal/syntax"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
@@ -87,7 +88,7 @@ func parseClusterStatement(r *parser) (string, error) {
 	}
 
 	if r.Done() {
-		return r.Next(syntax.OneOf(settingNames(settings))) // fails, and says what is missing
+		return r.Next(english.Alternatives(settingNames(settings))) // fails, and says what is missing
 	}
 	text, err := parseSettings(r, "setting", settings)
 	if err != nil {

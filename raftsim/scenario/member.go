@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/castaway-kv/castaway/internal/english"
 	"github.com/castaway-kv/castaway/internal/syntax"
 	"github.com/castaway-kv/castaway/raftsim/action"
 )
@@ -72,7 +73,7 @@ func (s *Scenario) parseMember(text string) (action.Target, error) {
 	names := append(s.memberNames(), action.Leader.String())
 	digits, named := strings.CutPrefix(text, "S")
 	if named && syntax.IsDigits(digits) && digits[0] != '0' {
-		return 0, fmt.Errorf("member %s does not exist: expected %s", syntax.Quote(text), syntax.OneOf(names))
+		return 0, fmt.Errorf("member %s does not exist: expected %s", syntax.Quote(text), english.Alternatives(names))
 	}
 	return 0, syntax.UnknownWord("member", text, names)
 }

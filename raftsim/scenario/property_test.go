@@ -373,7 +373,7 @@ func TestWithActionErrors(t *testing.T) {
 		at         unit.Time
 		text, want string
 	}{
-		{0, "crash S4", "crash: member \"S4\" does not exist: expected S1, S2, S3 or leader"},
+		{0, "crash S4", "crash: member \"S4\" does not exist: expected S1, S2, S3, or leader"},
 		{0, "client yu get a", `client: unknown client "yu": did you mean "you"?`},
 		{0, "heal\nrun 1s", `control character '\n': write it as an escape in double quotes`},
 		{-1, "heal", "-1ns is not a possible time in a run"},

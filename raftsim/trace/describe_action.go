@@ -384,7 +384,7 @@ func formatMember(t action.Target) string {
 	return t.String()
 }
 
-// formatGroup returns "S1", "S1 and S2", or "S1, S2 and S3".
+// formatGroup returns "S1", "S1 and S2", or "S1, S2, and S3".
 func formatGroup(group []action.Target) string {
 	var names []string
 	for _, t := range group {
@@ -426,7 +426,7 @@ func formatDirection(from, to []action.Target, oneWay bool) string {
 	return "between " + first + " and " + formatOtherSide(to)
 }
 
-// joinClauses returns "a", "a, and b" or "a, b, and c". Unlike english.List, it has a comma before the "and", because a
+// joinClauses returns "a", "a, and b" or "a, b, and c". Unlike english.List, it has a comma even between two, because a
 // clause may contain an "and" of its own.
 func joinClauses(clauses []string) string {
 	last := len(clauses) - 1

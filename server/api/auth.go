@@ -41,7 +41,7 @@ func (s *service) admit(ctx context.Context, a audience) (context.Context, error
 // in etcd's clients, the text identifies the error: locks, elections and watchers report it without a status code.
 func (s *service) logIfInvalidToken(c *admission.Conn, reason string) {
 	if reason == auth.ErrInvalidToken.Error() {
-		s.log.Warn("rejected a token that is unknown, expired or revoked", "remote-addr", c.RemoteHost())
+		s.log.Warn("rejected a token that is unknown, expired, or revoked", "remote-addr", c.RemoteHost())
 	}
 }
 

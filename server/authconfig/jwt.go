@@ -62,7 +62,7 @@ func newSignedTokens(list string) (_ authn.Tokens, err error) {
 	for option := range strings.SplitSeq(list, ",") {
 		name, value, _ := strings.Cut(option, "=")
 		if !slices.Contains(known, name) || value == "" || options[name] != "" {
-			return nil, fmt.Errorf("the option %q is unknown, empty or repeated: expected NAME=VALUE for %s",
+			return nil, fmt.Errorf("the option %q is unknown, empty, or repeated: expected NAME=VALUE for %s",
 				name, strings.Join(known, ", "))
 		}
 		options[name] = value
@@ -87,7 +87,7 @@ func newSignedTokens(list string) (_ authn.Tokens, err error) {
 		t.signingKey, err = readKey("priv-key", private, parseSecret)
 		t.verifyingKey = t.signingKey
 	default:
-		err = fmt.Errorf("sign-method: expected a method such as RS256, ES256, EdDSA or HS256, found %q",
+		err = fmt.Errorf("sign-method: expected a method such as RS256, ES256, EdDSA, or HS256, found %q",
 			options["sign-method"])
 	}
 	if err != nil {

@@ -49,7 +49,7 @@ func (n *Node) Do(ctx context.Context, request kv.Request) (kv.Response, error) 
 func (n *Node) explainLimit(err error) error {
 	switch limits := n.config.Limits; {
 	case errors.Is(err, kv.ErrTooManyOps):
-		return fmt.Errorf("%w: Compare, Success and Failure may each have %d items, and fewer if nested; split the "+
+		return fmt.Errorf("%w: Compare, Success, and Failure may each have %d items, and fewer if nested; split the "+
 			"transaction, or raise Config.Limits.TxnOps", err, cmp.Or(limits.TxnOps, kv.MaxTxnOps))
 	case errors.Is(err, kv.ErrTooLarge):
 		return fmt.Errorf("%w: a write may have %d bytes; split it, or raise Config.Limits.RequestBytes",

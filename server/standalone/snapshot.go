@@ -245,7 +245,7 @@ func (n *Node) finishJob(taken *raft.Snapshot, err error) {
 	n.measureFreeSpace()
 	if lacksSpace(err) {
 		n.config.Log.Error("no space for a snapshot, so the alarm NOSPACE is raised: free disk space, or delete "+
-			"keys, compact and defragment; then disarm the alarm", "data-dir", n.config.Dir, "error", err)
+			"keys, compact, and defragment; then disarm the alarm", "data-dir", n.config.Dir, "error", err)
 	}
 	n.locked(func() { n.endSnapshot(taken, err) })
 }

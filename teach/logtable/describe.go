@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"github.com/castaway-kv/castaway/internal/english"
-	"github.com/castaway-kv/castaway/internal/syntax"
 )
 
 // This file has the sentences that both the command and the page show.
@@ -70,7 +69,7 @@ const votingRule = "A member refuses to vote if its own log is newer than the ca
 // DescribeWinners answers WinnersQuestion. s must have a future.
 func (s *Solution) DescribeWinners() Statement {
 	return Statement{
-		Claim: syntax.OneOf(Names(s.Winners)) + ".",
+		Claim: english.Alternatives(Names(s.Winners)) + ".",
 		Why:   fmt.Sprintf("A winner needs %d of %d votes. %s", s.Majority(), len(s.Logs), votingRule),
 	}
 }

@@ -332,7 +332,7 @@ func (r *Recorder) conclude(isAtRest bool) {
 	r.describeWaitingRequests(isAtRest)
 }
 
-// listMembers returns "S1, S2 and S3".
+// listMembers returns "S1, S2, and S3".
 func listMembers[ID raft.ID | action.Target](ids []ID) string {
 	var names []string
 	for _, id := range ids {

@@ -14,7 +14,7 @@ const phone = { width: 390, height: 664 };
 
 test("an entry of Figure 8 is lost, and the lab plays on from the table", main, async ({ page, site }) => {
   await page.goto("logs.html");
-  await expect(claims(page)).toHaveText([/^Yes/, "S1, S2, S4 or S5.", "#1 to #9 of S1’s log."]);
+  await expect(claims(page)).toHaveText([/^Yes/, "S1, S2, S4, or S5.", "#1 to #9 of S1’s log."]);
   await page.getByLabel("Start from").selectOption("Figure 8 (c) of the paper");
   await button(page, "S2, index 2: term 2, can still be lost").click();
   await audit(page, "a selected entry");
@@ -55,7 +55,7 @@ test("a table is entered by mouse, by keyboard and as text", async ({ page }) =>
   await page.keyboard.press("Backspace");
   await page.keyboard.press("ArrowUp");
   await expect(button(page, /^S2, index 3/)).toBeFocused();
-  await expect(claims(page)).toHaveText([/^Yes/, "S1, S2 or S3.", "Only #1."]);
+  await expect(claims(page)).toHaveText([/^Yes/, "S1, S2, or S3.", "Only #1."]);
 
   await button(page, "Edit as text").click();
   await page.getByRole("textbox").fill("1 1 4 @4\n1 2 2\n*\n*\nq");
@@ -101,7 +101,7 @@ test("the figure is saved with or without its answers", async ({ page }) => {
   await expect(claims(page)).toHaveCount(3);
   await button(page, "Save figure").click();
   await audit(page, "the saved figure");
-  expect(await save("SVG")).toContain("S1, S2, S4 or S5.");
+  expect(await save("SVG")).toContain("S1, S2, S4, or S5.");
   expect(await save("PNG")).toMatch(/^.PNG/);
 
   await page.getByLabel("Include the answers").uncheck();

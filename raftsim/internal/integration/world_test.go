@@ -155,7 +155,7 @@ func TestNewRejectsInvalidConfig(t *testing.T) {
 		{"raftsim: timing: the heartbeat interval must be at least 1ms and less than the shortest election timeout", func(c *Config) { c.Timing.Heartbeat = 0 }},
 		{`raftsim: client "": the name must be set and unique`, func(c *Config) { c.Clients = []Client{{}} }},
 		{"raftsim: client a: timeout: 0 ns is not between 1 ns and 1 h", func(c *Config) { c.Clients = []Client{{Name: "a"}} }},
-		{"raftsim: client a: nothing to do: set Workload, Watch or Manual", withClient(func(c *Client) { c.Manual = false })},
+		{"raftsim: client a: nothing to do: set Workload, Watch, or Manual", withClient(func(c *Client) { c.Manual = false })},
 		{"raftsim: client a: manual: a manual client has neither a workload nor a watch", withClient(func(c *Client) { c.Workload = &simtestutil.Putter{Key: "k"} })},
 		{"raftsim: client a: watch: a client can't have both a watch and a workload", withClient(func(c *Client) {
 			c.Manual = false

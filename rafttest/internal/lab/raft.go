@@ -36,7 +36,7 @@ func NewRaftAdapter(makeRaft any) (*RaftAdapter, error) {
 	}{
 		{isPeerList, "peers []*labrpc.ClientEnd, where ClientEnd has the field ch of the original labrpc.go"},
 		{func(t reflect.Type) bool { return t == reflect.TypeFor[int]() }, "me int"},
-		{isPersister, "persister *Persister, with the methods of the original: ReadRaftState, ReadSnapshot and Save"},
+		{isPersister, "persister *Persister, with the methods of the original: ReadRaftState, ReadSnapshot, and Save"},
 		{isApplyChannel, "applyCh chan ApplyMsg, where ApplyMsg has the fields Command and CommandIndex"},
 	}
 	for i, p := range parameters {

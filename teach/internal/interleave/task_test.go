@@ -96,8 +96,8 @@ func TestAnswerSyntax(t *testing.T) {
 		{"then", `put k $((v`, "expected $name"},
 		{"then", `put k ${value(k)}`, "unknown variable"},
 		{"then", `v = get k`, "can't set variables"},
-		{"then", `txn --then 'put k 1'`, "expected get, put or del"},
-		{"then", `lease revoke $LEASE`, "expected get, put or del"},
+		{"then", `txn --then 'put k 1'`, "expected get, put, or del"},
+		{"then", `lease revoke $LEASE`, "expected get, put, or del"},
 		{"then", `put k 1; put j 2`, "one request per line"},
 		{"then", `put k ` + strings.Repeat("x", 201), "longer than 200 bytes"},
 	} {

@@ -125,7 +125,7 @@ func (s *Section) readComment() error {
 		case "improves":
 			s.Improves = true
 		default:
-			const keywords = "show, with, draw, card, level, wish, hint, first-prompt, wait-prompt, point or improves"
+			const keywords = "show, with, draw, card, level, wish, hint, first-prompt, wait-prompt, point, or improves"
 			return fmt.Errorf("%d: expected %s in the comment, found %q", s.line, keywords, line)
 		}
 	}

@@ -78,7 +78,7 @@ func TestLessonErrors(t *testing.T) {
 		{"label", "- Minutes", "- Time", `18: the notes for the lecturer lack "Minutes": expected a list with After it, Minutes, Builds on, Figure, Ask first, Likely answers, Say, in this order`},
 		{"minutes", "Minutes: 2", "Minutes: two", `18: minutes: expected a number, found "two"`},
 		{"no command", "`etcd`", "etcd", "14: the reference must have a link to its source, and a `command`"},
-		{"comment", "Just wait.", "Wait.\n\n<!--\nplay wait\n-->", `6: expected show, with, draw, card, level, wish, hint, first-prompt, wait-prompt, point or improves in the comment, found "play wait"`},
+		{"comment", "Just wait.", "Wait.\n\n<!--\nplay wait\n-->", `6: expected show, with, draw, card, level, wish, hint, first-prompt, wait-prompt, point, or improves in the comment, found "play wait"`},
 		{"image", "Just wait.", "![a](a.png)", "8: " + unsupported},
 		{"HTML", "Just wait.", "<script>a</script>", "8: " + unsupported},
 		{"nested list", "Just wait.", "- a\n  - b", "8: each list item must be a single paragraph"},

@@ -11,7 +11,7 @@ import (
 
 var cost = flag.Bool("cost", false, "run TestCost, which needs Linux")
 
-// TestCost measures figures for docs/reference/server.md, and prints them in the format that benchstat reads.
+// TestCost measures figures for docs/reference/performance.md, and prints them in the format that benchstat reads.
 func TestCost(t *testing.T) {
 	if !*cost {
 		t.Skip("make bench PART=kubernetes runs it")

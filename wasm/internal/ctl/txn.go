@@ -233,7 +233,7 @@ func (c *call) addTxnLine(ctx context.Context, txn *kv.TxnRequest, list int, lin
 		if l.command != nil && err != nil {
 			return f.explain("%v", err)
 		}
-		return f.explain("expected get, put or del, or an empty line to end this list")
+		return f.explain("expected get, put, or del, or an empty line to end this list")
 	}
 
 	request, err := c.parseOperation(ctx, &l)
@@ -260,7 +260,7 @@ func parseCompare(line string) (kv.Compare, error) {
 	case !slices.Contains(strings.Fields("ver version c create m mod val value lease"), target):
 		f = fail(exitInvalidInput, "malformed comparison: %s (unknown target %s)", line, target)
 	case !slices.Contains([]string{"=", "!=", "<", ">"}, operator):
-		return kv.Compare{}, fail(exitInvalidInput, "%w: the operator must be =, !=, < or >: %s", ErrUnlikeEtcd, line)
+		return kv.Compare{}, fail(exitInvalidInput, "%w: the operator must be =, !=, <, or >: %s", ErrUnlikeEtcd, line)
 	default:
 		compare, err := etcdctl.ParseCompare(fmt.Sprintf("%s(%q) %s %q", target, key, operator, operand))
 		if err != nil {

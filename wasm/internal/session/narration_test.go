@@ -316,7 +316,7 @@ func TestSentencesAreNotMergedAheadOfTheirCause(t *testing.T) {
 		l.do(protocol.CmdOpen, "castaway 1\nmembers 4\nat 0s timeout S1\nat 1s partition S1 S2 | S3 S4\nrun 4s\n")
 		l.goTo(int64(4 * unit.Second))
 		l.checkSays("S3 and S4 time out", "S1 steps down")
-		l.checkOmits("S2, S3 and S4 time out")
+		l.checkOmits("S2, S3, and S4 time out")
 	})
 }
 

@@ -283,7 +283,7 @@ func TestFaultsAreMarked(t *testing.T) {
 // A command's title comes from what etcdctl was asked to do, however the line was written. Anything else is quoted.
 func TestCommandTitles(t *testing.T) {
 	for _, c := range []struct{ command, title string }{
-		{"put a 1; put b 2; get a", "Ann writes a = 1, b = 2 and reads a"},
+		{"put a 1; put b 2; get a", "Ann writes a = 1, b = 2, and reads a"},
 		{`k=a; ETCDCTL_API=3 etcdctl --endpoints s2 -w json put "$k" 'x; y'`, "Ann writes a = “x; y”"},
 		{`printf 'mod("a") = "3"\n\nput a 1\n\n\n' | etcdctl txn`, "Ann tries a compare-and-swap"},
 		{"txn <<X\n\nput a 1\n\n\nX", "Ann sends a transaction"},

@@ -114,7 +114,7 @@ var conversion = regexp.MustCompile(`%(?:[-0]?\d{0,3}[sdxb%])?`)
 func printf(ctx context.Context, p *Process) int {
 	// The pattern matches a lone % where a conversion is not supported.
 	if len(p.Args) == 0 || slices.Contains(conversion.FindAllString(p.Args[0], -1), "%") {
-		return p.usage("printf FORMAT [ARGUMENT…], with %s, %d, %x and %b")
+		return p.usage("printf FORMAT [ARGUMENT…], with %s, %d, %x, and %b")
 	}
 
 	format := p.Args[0]

@@ -24,12 +24,12 @@ export const topics: Topic[] = [
     names: ["forward", "mid-write", "stale-data", "no-quorum", "slow-fsync", "snapshot"],
   },
   {
-    title: "Revisions, watches and leases",
+    title: "Revisions, watches, and leases",
     icon: "read",
     names: ["revisions", "compacted", "watch", "lease"],
   },
   {
-    title: "Compare-and-swap, retries and locks",
+    title: "Compare-and-swap, retries, and locks",
     icon: "swap",
     names: ["race", "create", "timed-out", "lost-lock"],
   },

@@ -93,7 +93,7 @@ func SuggestExamples(err error, arg string, exampleNames []string) error {
 	switch n := len(similar); {
 	case n > 0 && n <= maxSuggestions:
 		noun := english.Plural(n, "example", "examples")
-		return fmt.Errorf("%w: did you mean the %s %s?", err, noun, syntax.OneOf(similar))
+		return fmt.Errorf("%w: did you mean the %s %s?", err, noun, english.Alternatives(similar))
 	case word == arg: // it does not look like the name of a file
 		return fmt.Errorf("%w, and no such example: see castaway help examples", err)
 	}

@@ -186,7 +186,7 @@ func (o *options) addFlags(f *pflag.FlagSet) {
 	f.DurationVar(&o.timeout, "timeout", 10*time.Minute, "fail a run if COMMAND takes longer than this `time`")
 	f.DurationVar(&o.shrinkFor, "shrink-for", 5*time.Minute,
 		"shrink a failure for at most this `time`; 0 turns shrinking off")
-	f.IntVar(&o.jobs, "jobs", 1, "`number` of seeds to run in parallel")
+	f.IntVar(&o.jobs, "jobs", 1, "`number` of runs to perform in parallel")
 	f.StringVar(&o.out, "out", "",
 		"write index.html, junit.xml, and failed runs to this `directory` (default with --seeds: "+defaultOut+")")
 	f.BoolVarP(&o.verbose, "verbose", "v", false, "print COMMAND's output and the cluster's events as they happen")

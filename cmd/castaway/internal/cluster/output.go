@@ -95,11 +95,11 @@ func (s *suite) formatProgress(r *result, finished int64) string {
 
 	switch {
 	case s.Count == 0 || s.Shards > 1:
-		return fmt.Sprintf("[%d] seed %d %s", finished, r.Seed, text)
+		return fmt.Sprintf("[%d] seed %d: %s", finished, r.Seed, text)
 	case s.Count > 1:
-		return fmt.Sprintf("[%d/%d] seed %d %s", finished, s.Count, r.Seed, text)
+		return fmt.Sprintf("[%d/%d] seed %d: %s", finished, s.Count, r.Seed, text)
 	case s.random:
-		return fmt.Sprintf("castaway: seed %d %s", r.Seed, text)
+		return fmt.Sprintf("castaway: seed %d: %s", r.Seed, text)
 	}
 	return "castaway: " + text
 }
@@ -108,7 +108,7 @@ func (s *suite) formatProgress(r *result, finished int64) string {
 func (s *suite) formatFailure(r *result) string {
 	var text strings.Builder
 	if !s.verbose && s.Count != 1 && r.output != "" {
-		printf(&text, "\nThe output of seed %d:\n%s\n", r.Seed, indent(lastLines(r.output, maxPrintedLines)))
+		printf(&text, "\nThe output with seed %d:\n%s\n", r.Seed, indent(lastLines(r.output, maxPrintedLines)))
 	}
 	printf(&text, "\n%s\n", escape.Terminal(strings.Join(syntax.Names(r.findings), "\n")))
 	return text.String()
@@ -188,7 +188,7 @@ func (s *suite) formatResult(c seedtest.Conclusion[*result]) string {
 		r := s.main.Original
 		reason, _, _ = strings.Cut(r.Reason, "\n")
 		if s.random {
-			reason = fmt.Sprintf("in seed %d, %s", r.Seed, reason)
+			reason = fmt.Sprintf("with seed %d, %s", r.Seed, reason)
 		}
 	}
 

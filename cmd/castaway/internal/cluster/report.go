@@ -108,7 +108,7 @@ func verdictClass(v seedtest.Verdict) string {
 }
 
 func (s *suite) writeSeedTable(w *markup.Writer, detailed map[*result]bool) {
-	w.Printf("<h2>All seeds</h2>\n")
+	w.Printf("<h2>All runs</h2>\n")
 	w.Table("runs", "seed", "result", "time", "faults", "what the program experienced")
 	for _, r := range s.Results() {
 		var seed any = r.Seed
@@ -195,7 +195,7 @@ func (s *suite) writeDiagrams(r *result) (drawn bool, err error) {
 	}
 
 	page := runpage.Page{
-		Title: fmt.Sprintf("The cluster during seed %d", r.Seed), Engine: cli.Version(),
+		Title: fmt.Sprintf("The cluster in the run with seed %d", r.Seed), Engine: cli.Version(),
 		RerunCommands: []string{syntax.ShellJoin([]string{"castaway", "run", base + ".scenario"})},
 	}
 	return true, writeFile(base+".html", func(w io.Writer) error { return recorder.HTML(w, page, run, replay) })

@@ -93,7 +93,7 @@ func (s *suite) warnOfStorm(ctx context.Context, passed []*result) {
 	const shrinkTime = 0
 	keepNoFiles := func(*result) string { return "" }
 	inject.WarnOfStorm(passed, shrinkTime, func(r *result, none seedtest.Selection) *result {
-		s.printer.printf("Rerunning seed %d without faults to tell a request storm from a busy program.\n", r.Seed)
+		s.printer.printf("Rerunning without faults (seed %d) to tell a request storm from a busy program.\n", r.Seed)
 		return s.runTrial(ctx, trial{r.Seed, none}, "--faults none", keepNoFiles)
 	})
 }
@@ -160,7 +160,7 @@ func (s *suite) shrink(ctx context.Context, r *result) {
 	slices.Reverse(suspects)
 	suspects = suspects[:min(len(suspects), max(2, s.jobs-1))]
 
-	s.printer.printf("\nShrinking the %s of seed %d, for at most %v (--shrink-for):\n",
+	s.printer.printf("\nShrinking the %s of the run with seed %d, for at most %v (--shrink-for):\n",
 		english.Count(len(r.Faults), "fault"), r.Seed, s.shrinkFor)
 	ctx, cancel := context.WithTimeout(ctx, s.shrinkFor)
 	defer cancel()
@@ -343,7 +343,7 @@ func (s *suite) conclude() (seedtest.Verdict, string) {
 	return c.Verdict, strings.Join(append([]string{s.formatTally()}, c.Warnings...), "\n")
 }
 
-// formatTally counts the seeds by their verdicts, as in "20 seeds: 2 failed, 18 passed".
+// formatTally counts the runs by their verdicts, as in "20 runs: 2 failed, 18 passed".
 func (s *suite) formatTally() string {
 	if s.Count == 1 {
 		return s.Conclude().Verdict.String()
@@ -358,7 +358,7 @@ func (s *suite) formatTally() string {
 	for _, label := range slices.Sorted(maps.Keys(counts)) {
 		parts = append(parts, fmt.Sprint(counts[label], " ", label))
 	}
-	return fmt.Sprintf("%s: %s", english.Count(len(s.Results()), "seed"), strings.Join(parts, ", "))
+	return fmt.Sprintf("%s: %s", english.Count(len(s.Results()), "run"), strings.Join(parts, ", "))
 }
 
 // repeatCommand returns the shell command that runs the smallest failure again.

@@ -102,14 +102,14 @@ func TestSuite(t *testing.T) {
 		// junit counts failures, errors and skipped cases.
 		junit [3]int
 	}{
-		{"a shard", "--seeds 5 --shard 1/3", putThen(10, pass), cli.StatusOK, `\[1\] seed 2 .*\[2\] seed 5 .*2 seeds: 2 passed`, [3]int{}},
-		{"until the time is over", "--for 5s", putThen(10, pass), cli.StatusOK, `\[1\] seed 1 .*1 seed: 1 passed\n`, [3]int{}},
-		{"passes", "--seeds 3 --jobs 2", putThen(10, pass), cli.StatusOK, `\[3/3\].*3 seeds: 3 passed\n`, [3]int{}},
+		{"a shard", "--seeds 5 --shard 1/3", putThen(10, pass), cli.StatusOK, `\[1\] seed 2: .*\[2\] seed 5: .*2 runs: 2 passed`, [3]int{}},
+		{"until the time is over", "--for 5s", putThen(10, pass), cli.StatusOK, `\[1\] seed 1: .*1 run: 1 passed\n`, [3]int{}},
+		{"passes", "--seeds 3 --jobs 2", putThen(10, pass), cli.StatusOK, `\[3/3\].*3 runs: 3 passed\n`, [3]int{}},
 		{"no seeds", "", putThen(1, pass), cli.StatusOK, `the output of seed 1\n`, [3]int{}},
 		{
 			"one seed fails", "--seeds 3 --first-seed 5 --without crash",
 			putThen(10, func(s *session) string { return failIf(s.trial.seed == 6 && hasFault(s, "21")) }), cli.StatusFailed,
-			`\| <b>.* of seed 6.*real time.*\nFAIL  in seed 6, .*1 failed, 2 passed\)\n` +
+			`\| <b>.* of seed 6.*real time.*\nFAIL  with seed 6, .*1 failed, 2 passed\)\n` +
 				`To run it again: castaway cluster --without=crash --seed 6 --faults 21 -- \S+ '<b>'\n`,
 			[3]int{1, 0, 0},
 		},
@@ -142,7 +142,7 @@ func TestSuite(t *testing.T) {
 			func(ctx context.Context, s *session, out io.Writer) (string, error) {
 				return putThen(10*int(s.trial.seed-1), pass)(ctx, s, out)
 			},
-			cli.StatusOK, `Not tested: 1 run. With seed 1, no client.*PASS  2 seeds: 1 not tested, 1 passed\n`,
+			cli.StatusOK, `Not tested: 1 run. With seed 1, no client.*PASS  2 runs: 1 not tested, 1 passed\n`,
 			[3]int{0, 0, 1},
 		},
 		{
@@ -183,7 +183,7 @@ func TestSuite(t *testing.T) {
 			cli.StatusFailed, `The faults:.*stopped early.*--seed 1 -- `,
 			[3]int{1, 0, 0},
 		},
-		{"no faults wanted", "--seed 1 --faults none", putThen(2, pass), cli.StatusOK, `seed 1 passed in`, [3]int{}},
+		{"no faults wanted", "--seed 1 --faults none", putThen(2, pass), cli.StatusOK, `seed 1: passed in`, [3]int{}},
 		{
 			"fails after an invalid command", "--seeds 1",
 			putThen(1, func(s *session) string {

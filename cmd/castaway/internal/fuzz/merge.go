@@ -114,7 +114,7 @@ func describeMissing(states []*campaign.State) (sentences []string) {
 	for _, s := range states {
 		jobs := max(s.Jobs, 1)
 		shard, shards := s.Shard/jobs, s.Shards/jobs
-		name := fmt.Sprintf("%d shards with profile %s, bug %q and seed %d", shards, s.Profile, s.Bug, s.Seed)
+		name := fmt.Sprintf("%d shards with profile %s, bug %q, and seed %d", shards, s.Profile, s.Bug, s.Seed)
 		if missing[name] == nil {
 			for i := range shards {
 				missing[name] = append(missing[name], i)

@@ -12,7 +12,7 @@ import (
 
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/terminal"
-	"github.com/castaway-kv/castaway/internal/syntax"
+	"github.com/castaway-kv/castaway/internal/english"
 	"github.com/castaway-kv/castaway/linearize/history"
 	"github.com/castaway-kv/castaway/linearize/model"
 )
@@ -46,7 +46,7 @@ return. If it isn't, the output lists the operations that conflict.
 FILE can contain JSON lines, Jepsen's EDN, or a Jepsen log, or it can be a
 report directory from etcd's robustness tests. Without FILE, or with "-", the
 history is read from standard input. To try it out, name an example instead of
-a file: ` + syntax.OneOf(ExampleNames()) + `.
+a file: ` + english.Alternatives(ExampleNames()) + `.
 
 The checker never silently drops a field that could matter: it either uses the
 field, refuses the file, or tells you what it assumed.

@@ -41,8 +41,9 @@ func (e *experimentFlags) register(cmd *cobra.Command) {
 		"start --seeds or --for at this `seed`: a number, or \"random\" (default 1)")
 	f.StringVar(&e.plan.Shard, "shard", "",
 		"run only part `i/n` of the seeds, to share them among n machines (0/4 is the first of four)")
-	f.IntVar(&e.jobs, "jobs", runtime.GOMAXPROCS(0), "`number` of seeds to run in parallel")
-	f.StringVar(&e.measure, "measure", "", "print only this `metric`: "+syntax.OneOf(experiment.MeasureNames[:]))
+	f.IntVar(&e.jobs, "jobs", runtime.GOMAXPROCS(0), "`number` of runs to perform in parallel")
+	f.StringVar(&e.measure, "measure", "",
+		"print only this `metric`: "+english.Alternatives(experiment.MeasureNames[:]))
 	f.BoolVar(&e.csv, "csv", false, "instead of tables, print a row of CSV for each run")
 }
 

@@ -134,7 +134,7 @@ var logLevels = map[string]slog.Level{
 func (o *serveOptions) newLogger(w io.Writer) (*slog.Logger, error) {
 	level, isKnown := logLevels[strings.ToLower(cmp.Or(o.logLevel, "info"))]
 	if !isKnown {
-		return nil, fmt.Errorf("--log-level: expected debug, info, warn or error, found %q", o.logLevel)
+		return nil, fmt.Errorf("--log-level: expected debug, info, warn, or error, found %q", o.logLevel)
 	}
 
 	options := &slog.HandlerOptions{Level: level}

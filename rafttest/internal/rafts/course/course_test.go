@@ -53,7 +53,7 @@ func retry(attempt func()) {
 	}
 }
 
-const passes = `\n +2 seeds passed[^\n]*\n--- PASS`
+const passes = `\n +2 runs passed[^\n]*\n--- PASS`
 
 var programs = map[string]struct {
 	test func(*testing.T)

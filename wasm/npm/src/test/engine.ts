@@ -143,7 +143,7 @@ export class Engine {
   private checkSeed(): void {
     if (this.endedSeed === undefined) return;
     throw new Error(
-      `castaway/test: this client belongs to seed ${this.endedSeed}, which has ended: create a new one for each seed`,
+      `castaway/test: this client belongs to the run with seed ${this.endedSeed}, which has ended: create a new one for each run`,
     );
   }
 

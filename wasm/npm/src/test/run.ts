@@ -229,7 +229,7 @@ async function runSeed(
     if (mistake()) throw mistake();
     if (engine.crash) {
       throw new SeedError(
-        `Seed ${seed} says nothing about the program: ${engine.crash}`,
+        `The run with seed ${seed} says nothing about the program: ${engine.crash}`,
         undefined,
         seed,
         "bug",

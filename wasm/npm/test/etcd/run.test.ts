@@ -289,7 +289,9 @@ test("a client of an earlier seed fails", async () => {
     etcd ??= new Etcd3(cluster.options());
     return etcd.get("a");
   };
-  expect((await failure(program, { ...once, seeds: 2 })).message).toContain("this client belongs to seed 0");
+  expect((await failure(program, { ...once, seeds: 2 })).message).toContain(
+    "this client belongs to the run with seed 0",
+  );
 });
 
 test("it fails if no seed was tested in full, and warns if some were not", async () => {
