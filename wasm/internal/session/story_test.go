@@ -309,3 +309,40 @@ func TestCommandTitles(t *testing.T) {
 		})
 	}
 }
+
+// A paused client sends nothing, so a title must not say that its command has run.
+func TestTitleOfPausedClient(t *testing.T) {
+	const pause, write = "pause client Ann 60m", "Ann type put a 1"
+	for _, c := range []struct {
+		moves []string
+		title string
+	}{
+		{[]string{pause, "wait 1s", write}, "Ann types “put a 1” while paused"},
+		{[]string{pause, "wait 1s", "Bob type put a 1"}, "Bob writes a = 1"},
+		{[]string{pause, "resume client Ann", write}, "Ann writes a = 1"},
+		{[]string{"pause client Ann 1s", "wait 2s", write}, "Ann writes a = 1"},
+	} {
+		withLab(t, func(l *lab) {
+			l.make(c.moves...)
+			if got := l.Story[len(l.Story)-1].Title; got != c.title {
+				l.Errorf("after %q, the title is %q, want %q", c.moves, got, c.title)
+			}
+		})
+	}
+
+	// These moves share a step, because no time passes between them.
+	for title, moves := range map[string][]string{
+		"Pause Ann, Ann types “put a 1” while paused": {pause, write},
+		"Pause Ann, wake Ann up, Ann writes a = 1":    {pause, "resume client Ann", write},
+		"Pause Ann, end all faults, Ann writes a = 1": {pause, "end-faults", write},
+	} {
+		withLab(t, func(l *lab) {
+			for _, move := range moves {
+				l.must(commandOf(move))
+			}
+			if got := l.Story[len(l.Story)-1].Title; got != title {
+				l.Errorf("after %q, the title is %q, want %q", moves, got, title)
+			}
+		})
+	}
+}

@@ -14,6 +14,7 @@ import (
 	"github.com/castaway-kv/castaway/teach/raftplay"
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 	"github.com/castaway-kv/castaway/wasm/internal/shell"
+	"github.com/castaway-kv/castaway/wasm/internal/simshell"
 )
 
 // step is a part of the story: the moves and captions of one moment, and what follows until the next step. The first
@@ -38,11 +39,12 @@ type part struct{ scenario.Statement }
 
 func (p *part) kind() protocol.MoveKind { return kindOf(p.Statement) }
 
-// playedStep holds what is known about a step only once it has been simulated. leader and down describe the cluster
-// just before the step.
+// playedStep holds what is known about a step only once it has been simulated. leader, down, and paused describe the
+// cluster and its clients just before the step.
 type playedStep struct {
 	leader raft.ID
 	down   []action.Target
+	paused []string
 	notes  []raftplay.Note
 }
 
@@ -133,8 +135,8 @@ func preparedAt(sc *scenario.Scenario) unit.Time {
 	return -1
 }
 
-// beginStep advances the story to its next step. It stores the narration of the current step, and records who leads and
-// which members could be restarted, for the title of the next one.
+// beginStep advances the story to its next step. It stores the narration of the current step, and records who leads,
+// which members could be restarted, and which clients are paused, for the title of the next one.
 func (r *Run) beginStep() {
 	r.played[len(r.played)-1].notes = r.recorder.EndTurn().Narration
 	r.finder.stopAtLastNews(r.currentStep().stop())
@@ -143,6 +145,11 @@ func (r *Run) beginStep() {
 	for _, id := range r.world.MemberIDs() {
 		if r.world.Replica(id) == nil && !r.world.Member(id).Dead {
 			next.down = append(next.down, action.Target(id))
+		}
+	}
+	for _, name := range r.actors {
+		if simshell.IsPaused(r.world, name) {
+			next.paused = append(next.paused, name)
 		}
 	}
 	r.played = append(r.played, next)

@@ -40,8 +40,8 @@ func (r *Run) title(s *step, played playedStep) string {
 	}
 
 	var clauses []string
-	for _, p := range parts {
-		clauses = append(clauses, r.clauseOf(p))
+	for i, p := range parts {
+		clauses = append(clauses, r.clauseOf(p, played.isPausedAfter(parts[:i], p.Input.Client)))
 	}
 	clauses = slices.Compact(clauses)
 	if len(clauses) > maxClauses {
@@ -51,11 +51,27 @@ func (r *Run) title(s *step, played playedStep) string {
 	// Only the first part gets names, because the cluster may have changed by the time that a later one runs.
 	first := parts[0]
 	first.Action = played.withNames(first)
-	clauses[0] = r.clauseOf(first)
+	clauses[0] = r.clauseOf(first, played.isPausedAfter(nil, first.Input.Client))
 	if beginsWithClient := first.Input.Client != "" || senderOf(first.Statement) != ""; !beginsWithClient {
 		clauses[0] = english.Capitalize(clauses[0])
 	}
 	return strings.Join(clauses, ", ")
+}
+
+// isPausedAfter reports whether a client is paused once the given parts of the step have run.
+func (s playedStep) isPausedAfter(parts []part, client string) bool {
+	isPaused := slices.Contains(s.paused, client)
+	for _, p := range parts {
+		switch a := p.Action.(type) {
+		case action.PauseClient:
+			isPaused = isPaused || a.Client == client
+		case action.ResumeClient:
+			isPaused = isPaused && a.Client != client
+		case action.EndFaults, action.Settle:
+			isPaused = false
+		}
+	}
+	return isPaused
 }
 
 // withNames returns the action of p with the members that it meant just before the step. For "crash leader" it names
@@ -100,11 +116,15 @@ func joinSlowDisks(parts []part) (joined []part) {
 	return joined
 }
 
-// clauseOf describes p as it would appear in the middle of a title, such as "turn traffic on".
-func (r *Run) clauseOf(p part) string {
+// clauseOf describes p as it would appear in the middle of a title, such as "turn traffic on". A command that is
+// typed for a paused client is only quoted, because the client sends nothing until it wakes up.
+func (r *Run) clauseOf(p part, isClientPaused bool) string {
 	name := raftplay.DisplayName(p.Input.Client)
 	switch p.kind() {
 	case protocol.MoveType:
+		if isClientPaused {
+			return name + " " + quoteCommand(p.Input.Text) + " while paused"
+		}
 		return name + " " + describeCommand(p.Input.Text, r.callsOf(p))
 	case protocol.MoveStop:
 		return name + " stops a command"
@@ -148,10 +168,7 @@ func describeCommand(text string, calls []ctl.Call) string {
 		intents = append(intents, intentOf(c))
 	}
 	if len(calls) == 0 || len(calls) > maxDescribedCalls || slices.Contains(intents, raftplay.Intent{}) {
-		// The title has to tell the command from others when its step is folded.
-		const maxQuoted = 26
-		words := slices.DeleteFunc(strings.Fields(text), func(word string) bool { return word == "etcdctl" })
-		return fmt.Sprintf("types “%s”", display.Truncate(strings.Join(words, " "), maxQuoted))
+		return quoteCommand(text)
 	}
 
 	var predicates []string
@@ -163,6 +180,13 @@ func describeCommand(text string, calls []ctl.Call) string {
 		}
 	}
 	return english.List(predicates)
+}
+
+// quoteCommand returns a predicate that quotes enough of a command to tell it from others when its step is folded.
+func quoteCommand(text string) string {
+	const maxQuoted = 26
+	words := slices.DeleteFunc(strings.Fields(text), func(word string) bool { return word == "etcdctl" })
+	return fmt.Sprintf("types “%s”", display.Truncate(strings.Join(words, " "), maxQuoted))
 }
 
 // commandIntents describes the commands of etcdctl that are not a single request or watch.
