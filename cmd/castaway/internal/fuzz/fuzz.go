@@ -69,11 +69,12 @@ CASTAWAY_FOR set defaults for the matching flags.
 Guide: docs/test/fuzz.md
 
 Exit status:
-  0  no property was violated; with --bug, the bug was found
-  1  a property was violated; with --bug, the bug was not found
-  2  invalid input
-  3  no run had a verdict, for example because of an early interrupt
-  5  a file can't be read or written`,
+  0    no property was violated; with --bug, the bug was found
+  1    a property was violated; with --bug, the bug was not found
+  2    invalid input
+  3    no run finished with a verdict
+  5    a file can't be read or written
+  130  Ctrl-C came before the limit set by --for or --seeds (143 for SIGTERM)`,
 		Example: `  # Watch the fuzzer find a known bug.
   castaway fuzz --bug quorum-miscounted --for 1m
 

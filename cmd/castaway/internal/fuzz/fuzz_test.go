@@ -3,6 +3,7 @@ package fuzz
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -139,6 +140,13 @@ func TestPanicIsAFinding(t *testing.T) {
 		t.Fatalf("%d runs, %d findings: %v", s.runs, len(s.reported), err)
 	}
 	if err := s.finish(campaigns, &out, nil); err == nil || !strings.Contains(out.String(), "\nFAIL  NoPanic is violated") {
+		t.Errorf("%v after\n%s", err, &out)
+	}
+
+	// A signal determines the exit status, but it doesn't hide the failure.
+	const signal = cli.ExitStatus(130)
+	err = s.finish(campaigns, &out, signal)
+	if !errors.Is(err, signal) || !strings.Contains(out.String(), "\nFAIL  interrupted; so far, NoPanic is violated") {
 		t.Errorf("%v after\n%s", err, &out)
 	}
 

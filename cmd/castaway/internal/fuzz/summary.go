@@ -1,6 +1,7 @@
 package fuzz
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -117,8 +118,9 @@ func (s *search) printDetails(t *campaign.Total) {
 func (s *search) conclude(t *campaign.Total, report string, interruption error) error {
 	var status error
 	text := formatFindings(t)
+	hasViolation := s.castawayBug || t.HasRealViolation()
 	switch bug := s.flags.bug; {
-	case s.castawayBug || t.HasRealViolation():
+	case hasViolation:
 		status = cli.ErrCheckFailed
 	case bug != "" && s.found == 0:
 		status = cli.ErrCheckFailed
@@ -140,8 +142,10 @@ func (s *search) conclude(t *campaign.Total, report string, interruption error) 
 		text += fmt.Sprintf(" (%d of the runs are new)", s.runs)
 	}
 	if interruption != nil {
-		status = interruption
 		text = "interrupted; so far, " + text
+		if !hasViolation { // more runs couldn't undo a violation, so it's labeled as a failure anyway
+			status = interruption
+		}
 	}
 
 	var next []terminal.Step
@@ -151,7 +155,8 @@ func (s *search) conclude(t *campaign.Total, report string, interruption error) 
 	if report != "" {
 		next = append(next, reportStep(report))
 	}
-	return s.out.Conclude(status, text, next...)
+	err := s.out.Conclude(status, text, next...)
+	return cmp.Or(interruption, err)
 }
 
 func reportStep(path string) terminal.Step {
