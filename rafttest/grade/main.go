@@ -23,13 +23,16 @@ import (
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
 
+// errUsage means that the arguments are invalid, and that the usage has been printed.
+var errUsage = errors.New("invalid arguments")
+
 func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	context.AfterFunc(ctx, stop) // the second signal ends the process
 	err := run(ctx, os.Args[1:], os.Stdout)
 	switch {
 	case err == nil:
-	case errors.Is(err, flag.ErrHelp):
+	case errors.Is(err, errUsage):
 		os.Exit(2)
 	case ctx.Err() != nil:
 		fmt.Fprintln(os.Stderr, "\nStopped. Run the same command again to resume.")
@@ -72,12 +75,15 @@ func run(ctx context.Context, args []string, stdout io.Writer) error {
 		flags.PrintDefaults()
 	}
 
-	if err := flags.Parse(args); err != nil {
-		return flag.ErrHelp // Parse has printed the error
+	// Parse prints the help or the error itself.
+	if err := flags.Parse(args); errors.Is(err, flag.ErrHelp) {
+		return nil
+	} else if err != nil {
+		return errUsage
 	}
 	if flags.NArg() == 0 || o.seeds < 1 || o.jobs < 1 || o.timeout <= 0 {
 		flags.Usage()
-		return flag.ErrHelp
+		return errUsage
 	}
 
 	submissions, err := listSubmissions(flags.Args())
