@@ -58,7 +58,7 @@ func TestExamples(t *testing.T) {
 }
 
 var (
-	variableParts  = regexp.MustCompile(`\(\d+\.\d+s\)|castaway-\w+-\d+`)
+	variableParts  = regexp.MustCompile(`\(\d+\.\d+s\)|\S*castaway-\w+-\d+`)
 	trailingSpaces = regexp.MustCompile(`(?m) +$`)
 )
 
