@@ -310,6 +310,23 @@ func TestCommandTitles(t *testing.T) {
 	}
 }
 
+// A loop can start another command while Undo is ending it. That command must not count for the next one that's typed.
+func TestTitleAfterUndoingLoop(t *testing.T) {
+	withLab(t, func(l *lab) {
+		l.make("Bob type watch a")
+		for range 20 { // the loop's goroutine races with Undo
+			l.must(commandOf("Ann type while true; do get a; done"))
+			l.play(2)
+			l.do(protocol.CmdUndo, "")
+			l.make("Ann type put a 1")
+			if got := l.Story[len(l.Story)-1].Title; got != "Ann writes a = 1" {
+				l.Fatalf("the title is %q", got)
+			}
+			l.do(protocol.CmdUndo, "")
+		}
+	})
+}
+
 // A paused client sends nothing, so a title must not say that its command has run.
 func TestTitleOfPausedClient(t *testing.T) {
 	const pause, write = "pause client Ann 60m", "Ann type put a 1"

@@ -103,8 +103,15 @@ type query struct {
 
 // New returns the shells of a run. awaitIdle must return when all their goroutines are blocked. Call Close to end them.
 func New(host Host, awaitIdle func()) *Shells {
-	return &Shells{
-		host: host, awaitIdle: awaitIdle, closed: make(chan struct{}),
+	s := &Shells{host: host, awaitIdle: awaitIdle}
+	s.reset()
+	return s
+}
+
+// reset discards all state, including whatever commands have reported while Close was ending them.
+func (s *Shells) reset() {
+	*s = Shells{
+		host: s.host, awaitIdle: s.awaitIdle, closed: make(chan struct{}),
 		terminals: map[string]*terminal{}, calls: map[typedLine][]typedCall{},
 	}
 }
@@ -131,15 +138,7 @@ func (s *Shells) Rewind(t unit.Time) {
 	}
 
 	s.Close()
-	s.terminals = map[string]*terminal{}
-	s.closed = make(chan struct{})
-	s.journal = nil
-	s.queries = nil
-	s.newQueries = nil
-	clear(s.calls)
-	s.events = nil
-	s.outputBytes = 0
-	s.now = 0
+	s.reset()
 	for _, x := range kept {
 		s.deliver(x.at, x.apply)
 	}
