@@ -143,6 +143,9 @@ func (s *suite) printResult(status cli.ExitStatus, err error) {
 		text = fmt.Sprintf("the test could not be completed; so far: %s", text)
 	} else if status != exitStatus[c.Verdict] { // finish has used the status of a signal instead
 		text = "interrupted; so far: " + text
+		if c.Verdict == seedtest.Failed || c.Verdict == seedtest.Bug { // more runs couldn't undo the failure
+			status = exitStatus[c.Verdict]
+		}
 	}
 	_ = out.Conclude(status, text, next...) // as with printf, there is nowhere to report an error
 }

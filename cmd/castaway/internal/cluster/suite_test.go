@@ -234,14 +234,26 @@ func TestPageHighlightsHazard(t *testing.T) {
 }
 
 func TestInterruptedSuite(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		ctx, cancel := context.WithCancelCause(t.Context())
-		time.AfterFunc(15*time.Second, func() { cancel(cli.ExitStatus(130)) })
-		o := runSuite(ctx, t, "--seeds 3", putThen(10, pass))
-		if o.status != 130 || o.junit.Skipped != 2 || !strings.Contains(o.output, "2 not run, 1 passed") {
-			t.Errorf("status %d, %d skipped:\n%s", o.status, o.junit.Skipped, o.output)
-		}
-	})
+	fail := func(*session) string { return failIf(true) }
+	for _, test := range []struct {
+		after   time.Duration
+		failure func(*session) string
+		skipped int
+		result  string // a regular expression
+	}{
+		{15 * time.Second, pass, 2, `NO VERDICT  interrupted; .*2 not run, 1 passed`},
+		{15 * time.Second, fail, 2, `FAIL  interrupted; .*1 failed, 2 not run`},
+		{5 * time.Second, fail, 0, `NO VERDICT  interrupted; .*3 not run`}, // the signal is why the program fails
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			ctx, cancel := context.WithCancelCause(t.Context())
+			time.AfterFunc(test.after, func() { cancel(cli.ExitStatus(130)) })
+			o := runSuite(ctx, t, "--seeds 3", putThen(10, test.failure))
+			if o.status != 130 || o.junit.Skipped != test.skipped || !regexp.MustCompile(test.result).MatchString(o.output) {
+				t.Errorf("status %d, %d skipped, want %s:\n%s", o.status, o.junit.Skipped, test.result, o.output)
+			}
+		})
+	}
 }
 
 func TestOutputIsBounded(t *testing.T) {
