@@ -113,7 +113,7 @@ describe.each(Object.entries(drivers))("%s", (engine, start) => {
   test("Be the checker", async () => {
     await open("lessons.html#cas-9-be-the-checker");
     await press("No order fits");
-    await see("One does");
+    await see("One order does fit");
   });
 
   test("Many runs", async () => {
@@ -144,7 +144,7 @@ describe.each(Object.entries(drivers))("%s", (engine, start) => {
 
   test("Terminal", async () => {
     await open("terminal.html");
-    await see(engine === "WebKit" ? "gives this page no storage" : "saved on this device");
+    await see(engine === "WebKit" ? "let this page store data" : "saved on this device");
     await click('//*[@aria-label="Command"]');
     await tab.type("etcdctl put a 1\n");
     await poll('document.querySelector(".stdout")?.textContent').toMatch("OK");
