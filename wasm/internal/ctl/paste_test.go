@@ -45,6 +45,8 @@ func TestPasteKeepsData(t *testing.T) {
 		{"etcdctl get a\nsource env.sh" + deleteP, "1", dropped},
 		{"read P Q <<< 'x y'" + deleteP, "1", dropped},
 		{`etcdctl del "$(hostname)" --prefix`, "1", "the result of hostname is missing"},
+		{`etcdctl del "${|REPLY=b;}" --prefix`, "1", "has no ${ command; }"},
+		{`echo ${ p=b; }; etcdctl del "$p" --prefix`, "1", "has no ${ command; }"},
 		{`etcdctl del "$$" --prefix`, "1", "has no $$"},
 		{`etcdctl put a $((RANDOM % 1))`, "1", "has no $RANDOM"},
 		{"USER=3\netcdctl put a $USER", "3", ""},

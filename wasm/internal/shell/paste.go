@@ -200,11 +200,6 @@ var stateCommands = []string{"source", ".", "eval", "declare", "readonly", "read
 // isIndependent reports whether the rest of a paste means the same without the command in text, which was refused. That
 // is so for complete simple commands and pipes that set no variable.
 func isIndependent(text string) bool {
-	const maxBytes = 16 << 10 // bounds the recursion of Walk
-	if len(text) > maxBytes {
-		return false
-	}
-
 	file, err := parseBash(text)
 	if err != nil {
 		// Try again with a plain word for each placeholder, such as <lease-id>.

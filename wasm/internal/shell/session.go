@@ -5,8 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"regexp"
-	"runtime"
 	"strings"
 	"sync"
 	"time"
@@ -295,47 +293,4 @@ func endsInBackslash(text string) bool {
 	last := text[strings.LastIndexByte(text, '\n')+1:]
 	backslashes := len(last) - len(strings.TrimRight(last, `\`))
 	return backslashes%2 == 1 && !isComment(last)
-}
-
-func isIncomplete(err error) bool {
-	return err != nil && (syntax.IsIncomplete(err) || strings.Contains(err.Error(), "unclosed here-document"))
-}
-
-func parseBash(text string) (*syntax.File, error) {
-	return syntax.NewParser(syntax.KeepComments(true)).Parse(shallowReader{strings.NewReader(text + "\n")}, "")
-}
-
-// parse returns the statements of text, if this package can run them.
-func parse(text string) ([]*syntax.Stmt, error) {
-	file, err := parseBash(text)
-	if err == nil {
-		err = checkSupported(file, text)
-	}
-	if err == nil {
-		return file.Stmts, nil
-	}
-
-	if name := placeholder.FindString(text); name != "" && !isIncomplete(err) {
-		err = fmt.Errorf("%s is a placeholder: replace it, including the angle brackets", name)
-	}
-	return nil, err
-}
-
-// placeholder matches what tutorials write for a word that the reader has to fill in, such as <lease-id>.
-var placeholder = regexp.MustCompile(`<[^\s<>(][^\n<>]{0,40}>`)
-
-var errTooDeep = errors.New("the command is nested too deeply or has too many parts")
-
-// shallowReader fails if it is called from a deep stack. The parser has no limit on its recursion, and a stack
-// overflow can't be recovered from.
-type shallowReader struct{ io.Reader }
-
-func (r shallowReader) Read(p []byte) (int, error) {
-	const maxFrames, chunkBytes = 300, 64
-	var pc [1]uintptr
-	// Callers finds a frame only beyond maxFrames. Short reads make the parser come here often.
-	if runtime.Callers(maxFrames, pc[:]) > 0 {
-		return 0, errTooDeep
-	}
-	return r.Reader.Read(p[:min(len(p), chunkBytes)])
 }

@@ -9,26 +9,14 @@ import (
 	"mvdan.cc/sh/v3/syntax"
 )
 
-// maxDepth bounds the depth of a syntax tree, and so the recursion when it is run.
-const maxDepth = 100
-
-// checkSupported returns an error that names the first construct in file that this package can't run. file
-// was parsed from text.
-func checkSupported(file *syntax.File, text string) (err error) {
-	depth := 0
+// checkSupported returns an error that names the first construct in file that this package can't run.
+func checkSupported(file *syntax.File) (err error) {
 	syntax.Walk(file, func(node syntax.Node) bool {
 		if node == nil { // Walk leaves a node
-			depth--
 			return true
 		}
-		if what := unsupported(node, text); err == nil && what != "" {
+		if what := unsupported(node); err == nil && what != "" {
 			err = fmt.Errorf("this terminal has no %s; type help to see what works here", what)
-		} else if err == nil && depth == maxDepth {
-			err = errTooDeep
-		}
-		// Walk only reports leaving the nodes that it was allowed to enter.
-		if err == nil {
-			depth++
 		}
 		return err == nil
 	})
@@ -36,7 +24,7 @@ func checkSupported(file *syntax.File, text string) (err error) {
 }
 
 // unsupported describes node if it can't be run, and returns "" otherwise.
-func unsupported(node syntax.Node, text string) string {
+func unsupported(node syntax.Node) string {
 	unless := func(supported bool, what string) string {
 		if supported {
 			return ""
@@ -45,12 +33,11 @@ func unsupported(node syntax.Node, text string) string {
 	}
 	switch n := node.(type) {
 	case *syntax.File, *syntax.Stmt, *syntax.BinaryCmd, *syntax.Block, *syntax.Subshell, *syntax.IfClause,
-		*syntax.WhileClause, *syntax.Word, *syntax.Lit, *syntax.SglQuoted, *syntax.DblQuoted, *syntax.CmdSubst,
+		*syntax.WhileClause, *syntax.Word, *syntax.Lit, *syntax.SglQuoted, *syntax.DblQuoted,
 		*syntax.ArithmExp, *syntax.ParenArithm:
 		return ""
-	case *syntax.Comment: // the parser also sees one in $(a)#b, where bash sees one word
-		before := text[:min(int(n.Hash.Offset()), len(text))]
-		return unless(strings.TrimRight(before, ")`'") == before, "# directly after a substitution (put it in quotes)")
+	case *syntax.CmdSubst:
+		return unless(!n.TempFile && !n.ReplyVar, "${ command; } (use $(command))")
 	case *syntax.CallExpr:
 		if slices.ContainsFunc(n.Args, startsWithHome) {
 			return "home directory, which bash would put in place of ~ (put it in quotes)"
@@ -68,7 +55,8 @@ func unsupported(node syntax.Node, text string) string {
 		return unless(n.Index == nil && n.Array == nil, "arrays")
 	case *syntax.DeclClause:
 		plain := !slices.ContainsFunc(n.Args, func(a *syntax.Assign) bool { return a.Name == nil })
-		return unless(n.Variant.Value == "export" && plain, "declarations other than export NAME=value")
+		return unless(n.Variant.Value == "export" && plain && len(n.Assigns) == 0,
+			"declarations other than export NAME=value")
 	case *syntax.Redirect:
 		return unless(isSupportedRedirect(n), "files, which < and > would need (for input, use a pipe or <<EOF)")
 	case *syntax.ParamExp:
