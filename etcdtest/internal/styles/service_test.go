@@ -142,7 +142,7 @@ func serve(ctx context.Context, client *clientv3.Client, loops ...func(context.C
 		isHealthy.Store(err == nil)
 		return err
 	}
-	reportMetrics := func(context.Context) error { //nolint:unparam // the type that every takes
+	reportMetrics := func(context.Context) error {
 		logger.Info("metrics", "healthy", isHealthy.Load())
 		return nil
 	}

@@ -209,7 +209,6 @@ func TestSuite(t *testing.T) {
 }
 
 func TestPageHighlightsHazard(t *testing.T) {
-	//nolint:unparam // required by runSuite
 	retryBooking := func(ctx context.Context, s *session, _ io.Writer) (string, error) {
 		putFor(ctx, s, 1)
 		mustExecute(t, s, "when op-arrived of txn drop response")
