@@ -1,7 +1,7 @@
 # An image with the castaway command and its playground. See docs/install.md.
 
-FROM node:22-bookworm AS build
-COPY --from=golang:1.26-bookworm /usr/local/go /usr/local/go
+FROM node:26-bookworm AS build
+COPY --from=golang:1.27-bookworm /usr/local/go /usr/local/go
 ENV PATH=/usr/local/go/bin:$PATH
 WORKDIR /src
 COPY . .

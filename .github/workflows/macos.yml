@@ -23,7 +23,7 @@ jobs:
           go-version: "1.26" # the other workflows build the site with 1.27
       - uses: actions/setup-node@v7
         with:
-          node-version: 22
+          node-version: 26
       # The system's make, bash and tools come before Homebrew's.
       - run: PATH="/usr/bin:/bin:$PATH" make test
       # Files, processes and the rebuilds with durable mutexes depend on the system.

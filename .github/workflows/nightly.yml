@@ -36,7 +36,7 @@ jobs:
           check-latest: true # govulncheck also checks the standard library
       - uses: actions/setup-node@v7
         with:
-          node-version: 22
+          node-version: 26
       # The ID is new each night, and stays the same if the job is run again.
       - run: make soak PART=${{ matrix.part }} ARGS="${{ matrix.args }}" SEED="$GITHUB_RUN_ID"
       - if: failure() && matrix.part == 'fuzz'

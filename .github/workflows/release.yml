@@ -38,7 +38,7 @@ jobs:
           cache: false
       - uses: actions/setup-node@v7
         with:
-          node-version: 22
+          node-version: 26
       - name: Tag the runner's clone for a dry run
         if: github.event_name == 'workflow_dispatch'
         run: git tag "$TAG"
@@ -78,7 +78,7 @@ jobs:
           name: release
       - uses: actions/setup-node@v7
         with:
-          node-version: 24 # trusted publishing needs npm 11.5.1, which is newer than Node 22's
+          node-version: 26
           registry-url: https://registry.npmjs.org
       # Only an existing package can have a trusted publisher.
       - run: |

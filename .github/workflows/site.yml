@@ -27,7 +27,7 @@ jobs:
           cache: false
       - uses: actions/setup-node@v7
         with:
-          node-version: 22
+          node-version: 26
       - id: pages
         uses: actions/configure-pages@v6
       - run: make site

@@ -32,7 +32,7 @@ const bsdExclusiveLock = 0x20 | 0x4
 
 // lockFile takes a lock that excludes native programs too. It proves that the lock works by failing to take it again.
 func lockFile(path string, openFlags int) (io.Closer, error) {
-	if hostProcess.Get("getBuiltinModule").IsUndefined() { // not Node, or older than 20.16
+	if hostProcess.Get("getBuiltinModule").IsUndefined() { // not Node
 		return nil, ErrNoLock
 	}
 
@@ -149,7 +149,7 @@ func (d *Dir) Free() int64 {
 		return math.MaxInt64
 	}
 
-	// Blocks are counted in frsize, which older versions of Node don't report. It usually equals bsize.
+	// Blocks are counted in frsize, which a host other than Node might not report. It usually equals bsize.
 	blockSize := s.Get("frsize")
 	if !blockSize.Truthy() {
 		blockSize = s.Get("bsize")

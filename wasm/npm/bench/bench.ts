@@ -145,7 +145,7 @@ function compressedSize(project: Project, prefix: string): number {
   return brotliCompressSync(readFileSync(path.join(assets, name ?? prefix))).length;
 }
 
-export async function main(rounds: number): Promise<void> {
+async function main(rounds: number): Promise<void> {
   const project = new Project(new URL("app", import.meta.url), [SQLITE]);
   await project.build();
   const [site, browser] = [await project.preview(), await launch()];
@@ -174,3 +174,5 @@ export async function main(rounds: number): Promise<void> {
     project.remove();
   }
 }
+
+await main(Number(process.argv[2]));

@@ -20,7 +20,7 @@ export function writeMessage(
 /** Calls `receive` for each message in `bytes`. */
 export function readMessages(bytes: Uint8Array, receive: (id: number, message: Uint8Array) => void): void {
   const view = new DataView(bytes.buffer, bytes.byteOffset);
-  for (let start = 0; start < bytes.length; ) {
+  for (let start = 0; start < bytes.length;) {
     const end = start + HEADER_BYTES + view.getUint32(start + 4, true);
     receive(view.getUint32(start, true), bytes.subarray(start + HEADER_BYTES, end));
     start = end;

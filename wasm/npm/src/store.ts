@@ -147,7 +147,7 @@ export class Store<T extends Data = string> {
     };
 
     try {
-      for (let limit = 1; ; ) {
+      for (let limit = 1; ;) {
         // A response counts the whole range, and at a past revision that is slow. So the current keys bound the page.
         const [, ahead] = await Promise.all([
           this.#client.hold(reader, () => revision, signal),

@@ -105,10 +105,7 @@ export type Compare = { key: Keys; is?: "=" | "!=" | "<" | ">" | undefined } & (
 
 /** A step in a branch of a transaction. */
 export type Operation =
-  | ({ get: Keys } & ListOptions)
-  | ({ put: Data; value: Data } & PutOptions)
-  | { delete: Keys }
-  | Transaction;
+  ({ get: Keys } & ListOptions) | ({ put: Data; value: Data } & PutOptions) | { delete: Keys } | Transaction;
 
 /** An atomic step that executes `success` if all comparisons hold, and `failure` otherwise. */
 export interface Transaction {
@@ -151,10 +148,7 @@ export interface TxnResult<T extends Data = string> {
 }
 
 export type OperationResult<T extends Data = string> =
-  | PutResult
-  | ListResult<T>
-  | DeleteResult
-  | TxnResult<T>;
+  PutResult | ListResult<T> | DeleteResult | TxnResult<T>;
 
 /** A change to a key. `modRevision` is the revision of the change, and `value` is empty for a deletion. */
 export interface WatchEvent<T extends Data = string> extends KeyValue<T> {

@@ -102,7 +102,7 @@ export function createSearch(entries: SearchEntry[]): Search {
       prefix: (term) => term.length > 3 || words.length === 1,
       fuzzy: minTypos,
       weights: { prefix: 0.15, fuzzy: 0.45 }, // so that CAS comes before "cases"
-      boost: { heading: 3, page: 1.5, defines: 3 },
+      boost: { heading: 3, page: 1.5, defines: 6 },
       boostDocument: weightOf,
     });
 

@@ -26,7 +26,7 @@ export class BugSearch {
       done: false,
     };
 
-    for (let runs = 4; !state.done && !state.problem; ) {
+    for (let runs = 4; !state.done && !state.problem;) {
       this.state.value = state;
       const began = performance.now();
       state = await engine

@@ -54,7 +54,7 @@ export class LiveCluster implements LiveSource {
 
   async #poll(until: number): Promise<void> {
     const player = this.#player;
-    for (let after = until; player.live.peek() === this; ) {
+    for (let after = until; player.live.peek() === this;) {
       await new Promise((done) =>
         setTimeout(done, player.isAtPresent.peek() ? livePollMs : backgroundPollMs),
       );

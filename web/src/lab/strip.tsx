@@ -132,7 +132,7 @@ function useSliding(player: Player, axis: Axis, width: number, stops: number[] |
     wanted.current = time;
     if (isSeeking) return;
 
-    for (let done = -1; done !== wanted.current; ) {
+    for (let done = -1; done !== wanted.current;) {
       done = wanted.current;
       const isExact = !stops || stops.includes(done) || done >= (player.frame.value?.end ?? 0);
       await player.goTo(done, isExact ? "seek" : "snap");

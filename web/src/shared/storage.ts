@@ -8,7 +8,7 @@ type Area = "localStorage" | "sessionStorage";
 /** Returns a stored value, or null if it's missing. */
 export function readSetting(key: string, area: Area = "localStorage"): string | null {
   try {
-    return globalThis[area].getItem(key);
+    return window[area].getItem(key);
   } catch {
     return null; // the browser may block access to its storage
   }
@@ -17,8 +17,8 @@ export function readSetting(key: string, area: Area = "localStorage"): string | 
 /** Stores a value, or deletes it if it's null. Returns false if the storage is full or blocked. */
 export function writeSetting(key: string, value: string | null, area: Area = "localStorage"): boolean {
   try {
-    if (value === null) globalThis[area].removeItem(key);
-    else globalThis[area].setItem(key, value);
+    if (value === null) window[area].removeItem(key);
+    else window[area].setItem(key, value);
     return true;
   } catch {
     return false;
@@ -27,7 +27,7 @@ export function writeSetting(key: string, value: string | null, area: Area = "lo
 
 function keysOf(area: Area): string[] {
   try {
-    return Object.keys(globalThis[area]);
+    return Object.keys(window[area]);
   } catch {
     return [];
   }

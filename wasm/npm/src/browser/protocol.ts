@@ -64,9 +64,7 @@ export interface Join {
 
 /** A message on the store's channel. */
 export type Announcement =
-  | Join
-  | { type: "elected" | "left" | "cleared" }
-  | { type: "restart"; reason: string };
+  Join | { type: "elected" | "left" | "cleared" } | { type: "restart"; reason: string };
 
 export interface Batch {
   type: "batch";

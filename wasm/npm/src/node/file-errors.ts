@@ -29,7 +29,7 @@ const VAGUE_TEXT = /Permission denied|I\/O error/;
 /** Returns the code that Go should receive for an error. */
 function goCode({ code = "", errno = 0, name }: HostError): string {
   if (code === "ERR_ACCESS_DENIED" || name === "NotCapable") return "EACCES";
-  // Node 20 has no name for an exceeded disk quota, so only the negated number identifies it.
+  // Node has no name for an exceeded disk quota, so only the negated number identifies it.
   if (-errno === constants.errno.EDQUOT) return "EDQUOT";
   return GO_CODES.has(code) ? code : "EIO";
 }

@@ -1,4 +1,4 @@
-/** Milliseconds since the process started. Node 20's `performance.now` calls `process.hrtime`, which tests may fake. */
+/** Milliseconds since the process started. Tests might fake `performance.now` and `process.hrtime`. */
 export function realNow(): number {
   return process.uptime() * 1000;
 }

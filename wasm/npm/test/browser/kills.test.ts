@@ -83,7 +83,7 @@ async function work(numClients: number, from: number): Promise<void> {
     for await (const event of db.watch({ prefix: "" }, { from })) reportEvent(JSON.stringify(event), index++);
   };
   const runClient = async (_: unknown, client: number) => {
-    for (let request = await nextRequest(client); request; ) {
+    for (let request = await nextRequest(client); request;) {
       request = await nextRequest(client, JSON.stringify(await execute(request).catch(String)));
     }
   };

@@ -1,7 +1,7 @@
 // Runs the examples of docs/javascript/testing.md as a reader would: in a project of their own, with the packed package.
 
 import { spawnSync } from "node:child_process";
-import { readFileSync } from "node:fs";
+import { readFileSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { afterAll, expect, test } from "vitest";
 import { castawayPath, releaseArchive, repository } from "../install.ts";
@@ -28,13 +28,16 @@ function applyDiff(example: string, diff: string): string {
 
 /** Runs vitest, and returns the messages of the tests that have failed. */
 function vitest(env: Record<string, string>, ...args: string[]): string[] {
-  const { stdout, stderr, status } = spawnSync(
+  const report = ["--reporter=json", "--outputFile=report.json"];
+  rmSync(project.path("report.json"), { force: true });
+  const { stderr, status } = spawnSync(
     process.execPath,
-    ["node_modules/vitest/vitest.mjs", "run", "--reporter=json", "--no-isolate", "--maxWorkers=1", ...args],
+    ["node_modules/vitest/vitest.mjs", "run", ...report, "--no-isolate", "--maxWorkers=1", ...args],
     { cwd: project.root, encoding: "utf8", env: { ...process.env, TMPDIR: project.root, ...env } },
   );
-  const files: { message: string; assertionResults: { failureMessages: string[] }[] }[] =
-    JSON.parse(stdout).testResults;
+  const files: { message: string; assertionResults: { failureMessages: string[] }[] }[] = JSON.parse(
+    readFileSync(project.path("report.json"), "utf8"),
+  ).testResults;
   expect(files).not.toEqual([]);
   const failures = files
     .flatMap((f) => [f.message, ...f.assertionResults.flatMap((t) => t.failureMessages)])

@@ -125,7 +125,7 @@ test("a retry loop without a pause outlasts an outage", async () => {
     await cluster.do("crash S1");
     setTimeout(() => cluster.do("restart"), 1000);
     while ((await etcd.get("a").string().catch(String)) !== null);
-    for (const end = Date.now() + 50; Date.now() < end; )
+    for (const end = Date.now() + 50; Date.now() < end;)
       await new Promise((resolve) => setImmediate(resolve));
   }, once);
 });

@@ -21,11 +21,8 @@ test("the option wasm is a path, a URL or a module", async () => {
 
 test("a permission that Node lacks is named", () => {
   project.write("sandboxed.mjs", `import { open } from "castaway"; await open("sandboxed");`);
-  const sandbox = process.allowedNodeEnvironmentFlags.has("--permission")
-    ? "--permission"
-    : "--experimental-permission";
   const run = (...flags: string[]) =>
-    project.run("node", sandbox, "--allow-fs-read=*", ...flags, "sandboxed.mjs");
+    project.run("node", "--permission", "--allow-fs-read=*", ...flags, "sandboxed.mjs");
 
   expect(() => run()).toThrow(/UnavailableError: .*--allow-fs-write for .*sandboxed/);
   if (process.platform === "linux") {

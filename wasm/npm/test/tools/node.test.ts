@@ -27,7 +27,7 @@ function npx(project: Project, command: string): string {
 }
 
 test.for(["commonjs", "node16"])("TypeScript 5 compiles both entries with --module %s", (module) => {
-  const project = newProject([...tools.typescript5, "etcd3@1.1.2", "@types/node@20.19.43"]);
+  const project = newProject([...tools.typescript5, "etcd3@1.1.2", "@types/node@26.6.13"]);
   project.write(
     "main.ts",
     `import { open, type Store } from "castaway";

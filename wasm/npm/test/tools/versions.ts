@@ -5,5 +5,5 @@ export const tools = {
   react: ["react@19.3.1", "react-dom@19.3.1"],
   typescript5: ["typescript@5.9.3"],
   vite7: ["vite@7.3.8"],
-  webpack: ["webpack@5.114.4", "webpack-cli@6.0.1"],
+  webpack: ["webpack@5.114.6", "webpack-cli@8.1.2"],
 };

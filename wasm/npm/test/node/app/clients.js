@@ -9,7 +9,7 @@ const db = await open(dir, { history: 2000 });
 
 /** Prints an event before anything else can happen, even if the pipe is full. */
 function print(event) {
-  for (let rest = Buffer.from(`${JSON.stringify(event)}\n`); rest.length > 0; ) {
+  for (let rest = Buffer.from(`${JSON.stringify(event)}\n`); rest.length > 0;) {
     try {
       rest = rest.subarray(writeSync(1, rest));
     } catch (error) {
