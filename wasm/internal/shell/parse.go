@@ -24,14 +24,15 @@ func parse(text string) ([]*syntax.Stmt, error) {
 		return file.Stmts, nil
 	}
 
-	if name := placeholder.FindString(text); name != "" && !isIncomplete(err) {
-		err = fmt.Errorf("%s is a placeholder: replace it, including the angle brackets", name)
+	if m := placeholder.FindStringSubmatch(text); m != nil && !isIncomplete(err) {
+		err = fmt.Errorf("%s is a placeholder: replace it, including the angle brackets", m[2])
 	}
 	return nil, err
 }
 
-// placeholder matches what tutorials write for a word that the reader has to fill in, such as <lease-id>.
-var placeholder = regexp.MustCompile(`<[^\s<>(][^\n<>]{0,40}>`)
+// placeholder matches what tutorials write for a word that the reader has to fill in, such as <lease-id>. The first
+// group is the character before it, which rules out the start of a here-document, as in <<EOF >file.
+var placeholder = regexp.MustCompile(`(^|[^<])(<[^\s<>(][^\n<>]{0,40}>)`)
 
 var (
 	errTooDeep  = errors.New("the command is nested too deeply or has too many parts")
@@ -51,20 +52,37 @@ func parseBash(text string) (*syntax.File, error) {
 
 	depth := 0
 	syntax.Walk(file, func(node syntax.Node) bool {
-		switch r, isRedirect := node.(*syntax.Redirect); {
+		switch {
 		case node == nil: // Walk is leaving a node that it was allowed to enter
 			depth--
 		case err != nil:
 		case depth == maxDepth:
 			err = errTooDeep
-		case isRedirect && (r.Op == syntax.Hdoc || r.Op == syntax.DashHdoc) && !r.ClosePos.IsValid():
-			err = fmt.Errorf("%s: %w", r.Pos(), errUnclosed)
 		default:
 			depth++
+			err = checkClosed(node, text)
 		}
 		return err == nil
 	})
 	return file, err
+}
+
+// checkClosed returns an error if node is a here-document whose closing word isn't on its own line of text.
+func checkClosed(node syntax.Node, text string) error {
+	r, isRedirect := node.(*syntax.Redirect)
+	if !isRedirect || (r.Op != syntax.Hdoc && r.Op != syntax.DashHdoc) {
+		return nil
+	}
+	if !r.ClosePos.IsValid() {
+		return fmt.Errorf("%s: %w", r.Pos(), errUnclosed)
+	}
+
+	// The parser ends the document at ${name}EOF, whereas bash keeps reading.
+	before := text[:min(int(r.ClosePos.Offset()), len(text))]
+	if !strings.HasSuffix(strings.TrimRight(before, "\t"), "\n") {
+		return fmt.Errorf("%s: this terminal can't read a here-document's closing word after an expansion", r.ClosePos)
+	}
+	return nil
 }
 
 // shallowReader fails if it is called from a deep stack. The parser's own limit on recursion is too high for

@@ -203,7 +203,7 @@ func isIndependent(text string) bool {
 	file, err := parseBash(text)
 	if err != nil {
 		// Try again with a plain word for each placeholder, such as <lease-id>.
-		file, err = parseBash(placeholder.ReplaceAllString(text, "x"))
+		file, err = parseBash(placeholder.ReplaceAllString(text, "${1}x"))
 	}
 	if err != nil {
 		return false
