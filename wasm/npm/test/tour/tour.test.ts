@@ -98,7 +98,7 @@ describe.each(Object.entries(drivers))("%s", (engine, start) => {
     await see("S2 and S3 don’t receive sushi");
     await tap("S1");
     await press("Crash");
-    await see("S3 takes over");
+    await see("S1 crashes."); // taps are ignored until the engine has made the move
     await tap("Bob");
     await see("You broke it in 4 moves");
   });
