@@ -4,9 +4,11 @@ import (
 	"bytes"
 	"encoding/json"
 	"io"
+	"log/slog"
 	"net/http"
 	"path/filepath"
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -59,6 +61,25 @@ func storedKeyOf(p kv.KeyValue) storedKey {
 	}
 }
 
+// changesOf returns every put and deletion since a node's last compaction.
+func changesOf(t *testing.T, n *server.Node) (changes []storedKey) {
+	t.Helper()
+	status := n.Status()
+	if status.Compacted == status.Revision { // a repair skips to a revision without events, so a watch would wait
+		return nil
+	}
+
+	request := watch.CreateRequest{Span: kv.Prefix(""), Start: max(1, status.Compacted)}
+	for event, err := range n.Watch(server.WithFullAccess(t.Context()), request) {
+		check(t, err)
+		changes = append(changes, storedKeyOf(event.KV))
+		if event.EndsRevision && event.KV.ModRevision == status.Revision {
+			break
+		}
+	}
+	return changes
+}
+
 // contentsOf reads everything that a node stores.
 func contentsOf(t *testing.T, n *server.Node) storeContents {
 	t.Helper()
@@ -72,16 +93,10 @@ func contentsOf(t *testing.T, n *server.Node) storeContents {
 	c := storeContents{
 		Revision: int64(n.Status().Revision), Compacted: int64(n.Status().Compacted), AuthEnabled: users.Enabled(),
 		Passwords: map[string]string{}, UserRoles: map[string][]string{}, Permissions: map[string][]string{},
+		Changes: changesOf(t, n),
 	}
 	for pair := range state.Store().All() {
 		c.Keys = append(c.Keys, storedKeyOf(pair))
-	}
-	for event, err := range n.Watch(ctx, watch.CreateRequest{Span: kv.Prefix(""), Start: n.Status().Compacted}) {
-		check(t, err)
-		c.Changes = append(c.Changes, storedKeyOf(event.KV))
-		if event.EndsRevision && event.KV.ModRevision == n.Status().Revision {
-			break
-		}
 	}
 
 	for id, ttl := range state.Leases().All() {
@@ -112,9 +127,10 @@ func expectContents(t *testing.T, n *server.Node, want storeContents) {
 // sampleTime is later than every timestamp in the samples, and long before their leases expire.
 var sampleTime = time.Date(2040, 1, 1, 0, 0, 0, 0, time.UTC)
 
-// forEachStore calls test for each sample store, with its folder and its contents. The clock starts at sampleTime.
-func forEachStore(t *testing.T, test func(t *testing.T, sample string, want storeContents)) {
-	forEachSample(t, "stores/*", func(t *testing.T, sample string) {
+// forEachStore calls test for each store that matches pattern, with its folder and its contents. The clock starts at
+// sampleTime.
+func forEachStore(t *testing.T, pattern string, test func(t *testing.T, sample string, want storeContents)) {
+	forEachSample(t, pattern, func(t *testing.T, sample string) {
 		var want storeContents
 		check(t, json.Unmarshal(readFile(t, sample, "contents.json"), &want))
 		synctest.Test(t, func(t *testing.T) {
@@ -133,7 +149,7 @@ func openStore(t *testing.T, dir string, compaction server.Compaction) *server.N
 }
 
 func TestStoredDirectories(t *testing.T) {
-	forEachStore(t, func(t *testing.T, sample string, want storeContents) {
+	forEachStore(t, "stores/*", func(t *testing.T, sample string, want storeContents) {
 		dir := copyOf(t, sample, "directory")
 		if report, err := server.Verify(dir); err != nil || int64(report.Revision) != want.Revision {
 			t.Errorf("Verify: %+v, %v", report, err)
@@ -163,9 +179,70 @@ func TestStoredDirectories(t *testing.T) {
 	})
 }
 
+// Whichever release starts next has to finish or undo the work that a crash has interrupted.
+func TestStoredInterruptions(t *testing.T) {
+	forEachStore(t, "interrupted/*", func(t *testing.T, sample string, want storeContents) {
+		dir := copyOf(t, sample, "directory")
+		for range 2 {
+			n := openStore(t, dir, server.Compaction{})
+			expectContents(t, n, want)
+			check(t, n.Close())
+		}
+		_, err := server.Verify(dir)
+		check(t, err)
+	})
+}
+
+// A program that doesn't choose how much history to keep gets the setting in history.json.
+func TestStoredRetention(t *testing.T) {
+	// The revisions are so large that the default keeps fewer of them than any other setting in the samples.
+	const writes = 16
+	value := strings.Repeat("x", 1<<20)
+
+	forEachSample(t, "retention/*", func(t *testing.T, sample string) {
+		synctest.Test(t, func(t *testing.T) {
+			time.Sleep(time.Until(sampleTime))
+			var warnings bytes.Buffer
+			log := slog.New(slog.NewTextHandler(&warnings, &slog.HandlerOptions{Level: slog.LevelWarn}))
+			n, err := server.Open(server.Config{Dir: copyOf(t, sample), NoSync: true, Log: log})
+			check(t, err)
+			defer n.Close() //nolint:errcheck // the directory is temporary
+
+			changes := changesOf(t, n)
+			if len(changes) != 2 || string(changes[0].Value) != "red" || string(changes[1].Value) != "blue" {
+				t.Errorf("the history is %+v, want red and blue", changes)
+			}
+
+			for range writes {
+				_, err := n.Do(t.Context(), kv.PutRequest{Key: "large", Value: value})
+				check(t, err)
+			}
+			time.Sleep(55 * time.Minute)
+			early := len(changesOf(t, n))
+			time.Sleep(20 * time.Minute)
+			late := len(changesOf(t, n))
+
+			isInForce := map[string]bool{
+				"age":       early >= writes && late == 0, // one hour
+				"keep-all":  late == len(changes)+writes,
+				"recent":    0 < late && late <= 8, // at most 8 MiB
+				"revisions": late == 12+1,          // the current one, and 12 before it
+			}
+			if !isInForce[filepath.Base(sample)] {
+				t.Errorf("the history has %d revisions after 55 minutes, and %d after 75", early, late)
+			}
+
+			// A node that can't read the file keeps everything too, but it warns.
+			if warnings.Len() > 0 {
+				t.Errorf("the node warns: %s", &warnings)
+			}
+		})
+	})
+}
+
 // Without ages.json, the history would count as new, and the first scheduled compaction would keep all of it.
 func TestStoredAges(t *testing.T) {
-	forEachStore(t, func(t *testing.T, sample string, want storeContents) {
+	forEachStore(t, "stores/*", func(t *testing.T, sample string, want storeContents) {
 		n := openStore(t, copyOf(t, sample, "directory"), server.Compaction{Age: time.Hour})
 		_, err := n.Do(server.WithFullAccess(t.Context()), kv.PutRequest{Key: "k"})
 		check(t, err)
@@ -177,7 +254,7 @@ func TestStoredAges(t *testing.T) {
 }
 
 func TestStoredExportsAndSnapshots(t *testing.T) {
-	forEachStore(t, func(t *testing.T, sample string, want storeContents) {
+	forEachStore(t, "stores/*", func(t *testing.T, sample string, want storeContents) {
 		want.Alarms = nil // they concern the disk that the data came from
 		imported := openStore(t, t.TempDir(), server.Compaction{})
 		check(t, imported.Import(server.WithFullAccess(t.Context()), bytes.NewReader(readFile(t, sample, "export"))))
@@ -220,6 +297,18 @@ func TestStoredV2Directory(t *testing.T) {
 		check(t, json.Unmarshal(readFile(t, sample), &want))
 		if !reflect.DeepEqual(got, want) || !strings.Contains(string(body), `"ttl":`) {
 			t.Errorf("the response is %s, want %s", body, readFile(t, sample))
+		}
+	})
+}
+
+// Installers such as k3s find their member by the peer URLs that they passed at its first start.
+func TestStoredPeerURLs(t *testing.T) {
+	forEachSample(t, "stores/*/directory/peer-urls", func(t *testing.T, sample string) {
+		s := embed.StartTest(t, embed.Config{Dir: copyOf(t, filepath.Dir(sample))})
+		list, err := s.Client().MemberList(t.Context())
+		check(t, err)
+		if got, want := list.Members[0].PeerURLs, strings.Fields(string(readFile(t, sample))); !slices.Equal(got, want) {
+			t.Errorf("the peer URLs are %q, want %q", got, want)
 		}
 	})
 }

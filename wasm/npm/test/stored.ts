@@ -31,7 +31,9 @@ async function readContents(db: Store) {
   const { revision, compactedRevision: compacted } = await db.status();
   const { kvs } = await db.bytes.list();
   const events: typeof kvs = [];
-  for await (const event of db.bytes.watch({ prefix: "" }, { from: compacted })) {
+  // A repair skips to a revision without events, so a watch would wait.
+  const watch = compacted === revision ? [] : db.bytes.watch({ prefix: "" }, { from: compacted });
+  for await (const event of watch) {
     events.push(event);
     if (event.endsRevision && event.modRevision === revision) break;
   }
@@ -45,6 +47,14 @@ async function readContents(db: Store) {
   for (const lease of await db.leases())
     leases.push({ id: lease.id, ttl: (await lease.timeToLive())?.grantedTtl });
   return { revision, compacted, keys, changes, leases };
+}
+
+/** Overwrites a large value until the default would have compacted, and returns how many revisions stay readable. */
+async function countKeptRevisions(db: Store) {
+  const value = "x".repeat(1 << 20);
+  for (let i = 0; i < 48; i++) await db.put("large", value);
+  const { revision, compactedRevision } = await db.status();
+  return compactedRevision > 0 ? revision - compactedRevision : "all";
 }
 
 const importSnapshot = (db: Store, bytes: number[]) => db.importSnapshot(Uint8Array.from(bytes));
@@ -72,29 +82,56 @@ function expectUnknownVersion(error: string): void {
 
 export function testStoredData(host: Host): void {
   const samples = path.join(repository, "testdata/stored");
-  const hasStores = (release: string) => existsSync(path.join(samples, release, "stores"));
-  for (const release of readdirSync(samples).filter(hasStores)) {
-    test.for(["directory", "export"])(`the %s of ${release} opens whole and accepts writes`, async (kind) => {
-      const { directory, exported, contents } = readSample(release, "open");
-      await host.write(kind === "directory" ? directory : {});
-      if (kind === "export") await host.run(importSnapshot, exported);
+  const list = (release: string, folder: string) => {
+    const directory = path.join(samples, release, folder);
+    return existsSync(directory) ? readdirSync(directory) : [];
+  };
 
-      const { revision, compacted, keys, changes } = contents;
-      const leases = contents.leases.map(({ id, ttl }: Record<string, unknown>) => ({ id, ttl }));
-      expect(await host.run(readContents)).toEqual({ revision, compacted, keys, changes, leases });
+  for (const release of readdirSync(samples)) {
+    const stores = list(release, "stores");
+    const cases = stores
+      .filter((name) => name !== "protected")
+      .flatMap((name) => ["directory", "export"].map((kind) => ({ name, kind })));
+    test.for(cases)(
+      `the $kind of the store $name of ${release} opens whole and accepts writes`,
+      async ({ name, kind }) => {
+        const { directory, exported, contents } = readSample(release, name);
+        await host.write(kind === "directory" ? directory : {});
+        if (kind === "export") await host.run(importSnapshot, exported);
 
-      await host.run((db) => db.put("zebra", "new"));
-      const added = { key: btoa("zebra"), value: btoa("new"), version: 1, lease: "0" };
-      Object.assign(added, { createRevision: revision + 1, modRevision: revision + 1 });
-      expect(await host.run(readContents)).toEqual({
-        revision: revision + 1,
-        compacted,
-        keys: [...keys, added],
-        changes: [...changes, added],
-        leases,
-      });
-    });
+        const { revision, compacted, keys } = contents;
+        const changes = contents.changes ?? [];
+        const leases = contents.leases.map(({ id, ttl }: Record<string, unknown>) => ({ id, ttl }));
+        expect(await host.run(readContents)).toEqual({ revision, compacted, keys, changes, leases });
 
+        await host.run((db) => db.put("zebra", "new"));
+        const added = { key: btoa("zebra"), value: btoa("new"), version: 1, lease: "0" };
+        Object.assign(added, { createRevision: revision + 1, modRevision: revision + 1 });
+        expect(await host.run(readContents)).toEqual({
+          revision: revision + 1,
+          compacted,
+          keys: [...keys, added],
+          changes: [...changes, added],
+          leases,
+        });
+      },
+    );
+
+    test.for(list(release, "retention"))(
+      `the history setting %s of ${release} stays in force`,
+      async (name) => {
+        await host.write(readImage(path.join(samples, release, "retention", name)));
+        expect(await host.run(async (db) => (await db.get("color", { revision: 2 }))?.value)).toBe("red");
+
+        // The setting "revisions" asks for 12, which are more than the default's 8 MiB. "age" keeps the last hour.
+        const kept = await host.run(countKeptRevisions);
+        if (name === "recent") expect(kept).toBeLessThan(12);
+        else if (name === "revisions") expect(kept).toBeGreaterThanOrEqual(12);
+        else expect(kept).toBe("all");
+      },
+    );
+
+    if (!stores.includes("protected")) continue;
     test(`the store of ${release} with authentication stays protected`, async () => {
       const { directory, exported, contents } = readSample(release, "protected");
       await host.write(directory);
