@@ -13,6 +13,8 @@ import (
 // users' disks, which we can't edit either.
 var releasedSamples = map[string]string{
 	"0.1": "9f0f0ab61bafc1f2b0447daea1e5c0b6043cd71457c304ed3694a813d87fe1f3",
+	"0.2": "7ae55997cb1fdf551a0a684b07c80cde1ed76985a0d01bbab55138f6b5d5a73e",
+	"0.3": "b9a77a86848928552cc9cc6455f92ef0cae4f7bf8b39bbba46c5d7056b767298",
 }
 
 func TestReleasedSamplesAreUnchanged(t *testing.T) {
