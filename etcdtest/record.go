@@ -245,7 +245,7 @@ func recordedWatchResponse(r *pb.WatchResponse) watch.Response {
 			Key: string(e.Kv.Key), Value: string(e.Kv.Value),
 			ModRevision: kv.Revision(e.Kv.ModRevision), Version: e.Kv.Version,
 		}}
-		if e.Type == mvccpb.DELETE {
+		if e.Type == mvccpb.Event_DELETE {
 			events[i].Kind = kv.EventDelete
 		}
 		if e.PrevKv != nil {

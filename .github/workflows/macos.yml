@@ -20,7 +20,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-go@v7
         with:
-          go-version: "1.26" # the other workflows build the site with 1.27
+          go-version: "1.27"
       - uses: actions/setup-node@v7
         with:
           node-version: 26

@@ -59,7 +59,10 @@ func commit(t *testing.T, txn clientv3.Txn) *clientv3.TxnResponse {
 }
 
 // key is a key as it was read. It is all zero if the key does not exist.
-type key struct{ mvccpb.KeyValue }
+type key struct {
+	Value                                       []byte
+	CreateRevision, ModRevision, Version, Lease int64
+}
 
 func (k key) text() string { return string(k.Value) }
 
@@ -96,7 +99,7 @@ type store map[string]key
 func newStore(pairs []*mvccpb.KeyValue) store {
 	s := store{}
 	for _, pair := range pairs {
-		s[string(pair.Key)] = key{*pair}
+		s[string(pair.Key)] = key{pair.Value, pair.CreateRevision, pair.ModRevision, pair.Version, pair.Lease}
 	}
 	return s
 }

@@ -166,8 +166,8 @@ func Parse(output string) (all []Goroutine) {
 }
 
 // goroutineHeader captures the ID and the state in a line such as "goroutine 7 [sleep (durable), synctest bubble 1]:".
-// Profiler labels may follow the state: inside the brackets in Go 1.26, and after them since Go 1.27.
-var goroutineHeader = regexp.MustCompile(`^goroutine (\d+) [^\[]*\[(.+?)(?:\]| labels:)`)
+// Profiler labels may follow the brackets.
+var goroutineHeader = regexp.MustCompile(`^goroutine (\d+) [^\[]*\[(.+?)]`)
 
 // parseGoroutine reads one goroutine's stack trace. It returns the zero value if text is something else.
 func parseGoroutine(text string) (g Goroutine) {

@@ -24,7 +24,6 @@ func TestParse(t *testing.T) {
 	for _, header := range []string{
 		"goroutine 7 [chan send (durable), synctest bubble 1]:",
 		"goroutine 7 gp=0xc0 m=nil [chan send (durable), 2 minutes, locked to thread, synctest bubble 1]:",
-		`goroutine 7 [chan send (durable), synctest bubble 1 labels:{"rafttest": "member"}]:`,
 		"goroutine 7 [chan send (durable), synctest bubble 1] {rafttest: member}:",
 		`goroutine 7 [chan send (durable), synctest bubble 1] {a: "[running, synctest bubble 2]:"}:`,
 	} {
@@ -104,7 +103,7 @@ func TestPrivateFields(t *testing.T) {
 func TestIsKnown(t *testing.T) {
 	t.Setenv("CASTAWAY_TRY_GO", "")
 	defer func(r string) { Release = r }(Release)
-	for release, want := range map[string]bool{"go1.26": true, "go1.27": true, "go1.2": false, "go1.99": false, "": false} {
+	for release, want := range map[string]bool{"go1.27": true, "go1.2": false, "go1.99": false, "": false} {
 		Release = release
 		if IsKnown() != want {
 			t.Errorf("%q: want %t", release, want)

@@ -14,7 +14,7 @@ import (
 //go:embed versions.txt
 var knownVersions string
 
-// Release is the release of Go that has built this program: "go1.26".
+// Release is the release of Go that has built this program: "go1.27".
 var Release = regexp.MustCompile(`go\d+\.\d+`).FindString(runtime.Version())
 
 // IsKnown reports whether Castaway is tested with this release of Go. The variable CASTAWAY_TRY_GO makes every

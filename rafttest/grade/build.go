@@ -173,7 +173,7 @@ func writeVersionModule(dir string) error {
 	if info != nil {
 		for _, m := range append(info.Deps, &info.Main) {
 			if m.Path == ownModule {
-				text := fmt.Appendf(nil, "module version\n\ngo 1.26.0\n\nrequire %s %s\n", ownModule, m.Version)
+				text := fmt.Appendf(nil, "module version\n\ngo 1.27.0\n\nrequire %s %s\n", ownModule, m.Version)
 				return os.WriteFile(filepath.Join(dir, "go.mod"), text, 0o600)
 			}
 		}

@@ -28,7 +28,7 @@ import (
 
 // Version is the version of etcd whose API is served. Clients use it to detect features.
 const (
-	Version        = "3.7.1"
+	Version        = "3.7.5"
 	storageVersion = "3.7.0"
 )
 

@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/base64"
 	"errors"
-	"unicode/utf8"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
@@ -20,11 +19,6 @@ var errNoPermission = errors.New("etcdserver: permission not given")
 
 // executeAuth executes a request, and returns its result with the header for the response.
 func (s *service) executeAuth(ctx context.Context, r kv.AuthRequest) (kv.AuthResponse, *pb.ResponseHeader, error) {
-	// etcd 3.7 rejects invalid UTF-8 when it decodes a request. Its clients could not decode a list with such a name.
-	if !utf8.ValidString(r.User) || !utf8.ValidString(r.Role) {
-		return kv.AuthResponse{}, nil, malformedRequest(errors.New("string field contains invalid UTF-8"))
-	}
-
 	response, err := s.backend.Do(ctx, r)
 	result, _ := response.(kv.AuthResponse)
 	return result, s.newHeader(), err

@@ -255,7 +255,7 @@ func readOnlyBytes(s string) []byte { return unsafe.Slice(unsafe.StringData(s), 
 func eventToWire(e *kv.Event) *mvccpb.Event {
 	out := &mvccpb.Event{Kv: pairToWire(&e.KV), PrevKv: pairToWire(e.Prev)}
 	if e.Kind == kv.EventDelete {
-		out.Type = 1 // DELETE, whose name differs between versions of the package
+		out.Type = mvccpb.Event_DELETE
 	}
 	return out
 }

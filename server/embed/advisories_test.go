@@ -52,7 +52,7 @@ func startTarget(t *testing.T, config embed.Config) *target {
 	s.allowed(c.UserAdd(ctx, "tenant", advisoryPassword))
 	s.allowed(c.RoleAdd(ctx, "tenant"))
 	s.allowed(c.UserGrantRole(ctx, "tenant", "tenant"))
-	for key, access := range map[string]authpb.Permission_Type{"own": authpb.READWRITE, "news": authpb.READ, "inbox": authpb.WRITE} {
+	for key, access := range map[string]authpb.Permission_Type{"own": authpb.Permission_READWRITE, "news": authpb.Permission_READ, "inbox": authpb.Permission_WRITE} {
 		s.allowed(c.RoleGrantPermission(ctx, "tenant", key, "", clientv3.PermissionType(access)))
 	}
 

@@ -14,7 +14,6 @@ import (
 	"go.etcd.io/bbolt"
 	"go.etcd.io/etcd/api/v3/authpb"
 	"google.golang.org/protobuf/proto"
-	"google.golang.org/protobuf/protoadapt"
 
 	"github.com/castaway-kv/castaway/kv/auth"
 	"github.com/castaway-kv/castaway/server/internal/etcdformat"
@@ -63,8 +62,8 @@ func writeAuth(ctx context.Context, db *bbolt.DB, state auth.State) error {
 }
 
 // putNamed buffers the record of a user or a role. It fails for names that etcd could not have stored.
-func (b *batch) putNamed(kind, name string, record protoadapt.MessageV1) error {
-	value, err := proto.Marshal(protoadapt.MessageV2Of(record))
+func (b *batch) putNamed(kind, name string, record proto.Message) error {
+	value, err := proto.Marshal(record)
 	if len(name) > bbolt.MaxKeySize {
 		err = fmt.Errorf("its name has more than %d bytes", bbolt.MaxKeySize)
 	}
@@ -121,7 +120,7 @@ func readNamed[T any](bucket *bbolt.Bucket, kind string, decode func([]byte) (T,
 
 func decodeUser(value []byte) (*auth.User, error) {
 	var u authpb.User
-	err := etcdformat.Unmarshal(value, &u)
+	err := proto.Unmarshal(value, &u)
 	return &auth.User{
 		Name: string(u.Name), Hash: string(u.Password), Roles: u.Roles,
 		NoPassword: u.Options != nil && u.Options.NoPassword,
@@ -130,7 +129,7 @@ func decodeUser(value []byte) (*auth.User, error) {
 
 func decodeRole(value []byte) (*auth.Role, error) {
 	var r authpb.Role
-	if err := etcdformat.Unmarshal(value, &r); err != nil {
+	if err := proto.Unmarshal(value, &r); err != nil {
 		return nil, err
 	}
 

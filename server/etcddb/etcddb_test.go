@@ -125,15 +125,12 @@ func formatAuth(s auth.State) string {
 func TestUsersAndRoles(t *testing.T) {
 	enabled := withUsers(t)
 	disabled := withUsers(t, kv.AuthRequest{Action: kv.AuthDisable})
-	notUTF8 := withUsers(t, kv.AuthRequest{Action: kv.RoleAdd, Role: "\xfe"},
-		kv.AuthRequest{Action: kv.UserGrantRole, User: "app", Role: "\xfe"})
 	for _, c := range []struct {
 		from, want *machine.Machine
 		drop       bool
 	}{
 		{enabled, enabled, false},
 		{disabled, disabled, false},
-		{notUTF8, notUTF8, false},
 		{enabled, disabled, true},
 		{disabled, disabled, true},
 	} {

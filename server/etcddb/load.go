@@ -19,6 +19,7 @@ import (
 
 	"go.etcd.io/bbolt"
 	berrors "go.etcd.io/bbolt/errors"
+	"google.golang.org/protobuf/proto"
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/machine"
@@ -208,7 +209,7 @@ func readLeases(bucket *bbolt.Bucket) (map[kv.LeaseID]kv.TTL, error) {
 
 	return leases, bucket.ForEach(func(key, value []byte) error {
 		var l leaseRecord
-		if err := etcdformat.Unmarshal(value, &l); err != nil {
+		if err := proto.Unmarshal(value, &l); err != nil {
 			return fmt.Errorf("the lease %.8x: %w", key, err)
 		}
 		leases[kv.LeaseID(l.ID)] = kv.TTL(l.Remaining_TTL)

@@ -90,7 +90,7 @@ func (p process) endpoint() string { return "unix://" + p.plain }
 // cheapAuth holds the flags that make logins and changes of users fast.
 var cheapAuth = []string{"--bcrypt-cost", "4", "--unsafe-no-fsync"}
 
-// startCastaway starts the command, which has the types of etcd 3.6.
+// startCastaway starts the command.
 func startCastaway(t *testing.T, flags ...string) process {
 	t.Helper()
 	return start(t, buildCastaway(t), append([]string{"serve"}, flags...)...)

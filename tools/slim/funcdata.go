@@ -4,14 +4,13 @@ import (
 	"bytes"
 	"encoding/binary"
 	"errors"
-
-	"github.com/castaway-kv/castaway/internal/goruntime"
 )
 
 // Field offsets and sizes in runtime.moduledata and runtime._func, and FUNCDATA and PCDATA indexes from internal/abi.
 // TestLayout checks them against Go's source.
 const (
 	moduleNames         = 8
+	moduleGoFunc        = 344 // epclntab follows it
 	nfuncdataOffset     = 43
 	funcDataInlTree     = 3
 	funcDataArgInfo     = 5
@@ -21,15 +20,6 @@ const (
 	traceArgsEndSeq     = 0xff
 	noData              = 0xffffffff
 )
-
-// moduleGoFunc is the offset of runtime.moduledata.gofunc, which epclntab follows. slim must be built by the same
-// release of Go as its input. A release candidate is tried with the newest known offset, that of Go 1.27.
-var moduleGoFunc = func() int {
-	if goruntime.Release == "go1.26" {
-		return 320
-	}
-	return 344
-}()
 
 // funcData returns the part of m that holds the Go runtime's FUNCDATA, located through runtime.moduledata. table is
 // the address of the pclntab.

@@ -11,7 +11,6 @@ import (
 	"go.etcd.io/etcd/api/v3/authpb"
 	"go.etcd.io/etcd/api/v3/mvccpb"
 	"google.golang.org/protobuf/proto"
-	"google.golang.org/protobuf/protoadapt"
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/mvcc"
@@ -63,7 +62,7 @@ func DecodeChange(key, value []byte) (c mvcc.Change, err error) {
 	}
 
 	var pair mvccpb.KeyValue
-	if err := Unmarshal(value, &pair); err != nil {
+	if err := proto.Unmarshal(value, &pair); err != nil {
 		return c, fmt.Errorf("a change at revision %d: %w", c.ModRevision, err)
 	}
 	c.Key = string(pair.Key)
@@ -82,18 +81,13 @@ func DecodeChange(key, value []byte) (c mvcc.Change, err error) {
 	return c, nil
 }
 
-// Marshal encodes a protobuf message. It works with the generated types of both etcd 3.6 and 3.7.
-func Marshal(m protoadapt.MessageV1) []byte {
-	data, err := proto.Marshal(protoadapt.MessageV2Of(m))
+// Marshal encodes a protobuf message that has no strings.
+func Marshal(m proto.Message) []byte {
+	data, err := proto.Marshal(m)
 	if err != nil {
 		panic(fmt.Sprintf("etcdformat: %T: %v", m, err)) // unreachable: the messages have only numbers and bytes
 	}
 	return data
-}
-
-// Unmarshal decodes protobuf data into m. It works with the generated types of both etcd 3.6 and 3.7.
-func Unmarshal(data []byte, m protoadapt.MessageV1) error {
-	return proto.Unmarshal(data, protoadapt.MessageV2Of(m))
 }
 
 // PermissionFromWire converts a permission from etcd's form. An unknown type of access stays unknown.

@@ -14,7 +14,7 @@ import (
 
 // What the node says about itself. The version is the one that is imitated, and the rest are etcd's defaults.
 const (
-	version, apiVersion, storageVersion = "3.7.1", "3.7", "3.7.0"
+	version, apiVersion, storageVersion = "3.7.5", "3.7", "3.7.0"
 	memberName                          = "default"
 	defaultEndpoint                     = "127.0.0.1:2379"
 	clientURL, peerURL                  = "http://localhost:2379", "http://localhost:2380"
