@@ -196,7 +196,7 @@ func slowStandby(polls ...time.Duration) test {
 // manySites has 18 sites, because only eight key patterns per line are told apart.
 func manySites(t *testing.T, cluster *etcdtest.Cluster) {
 	client := cluster.Client()
-	for _, key := range strings.Split("abcdefghijkl", "") {
+	for key := range strings.SplitSeq("abcdefghijkl", "") {
 		_, _ = client.Put(t.Context(), key, "")
 		_, _ = client.Get(t.Context(), key)
 	}

@@ -224,7 +224,7 @@ func (c *Cluster) Check() {
 
 // result checks the run so far. A failure has no reason if the test's own output explains it.
 func (c *Cluster) result() inject.Result {
-	r := inject.Result{Outcome: seedtest.Outcome{Verdict: seedtest.Passed}}
+	r := inject.Result{Verdict: seedtest.Passed}
 	if c.sim != nil {
 		r = c.sim.Result()
 	}

@@ -69,7 +69,7 @@ func (r *runner) runInOwnBubble(t *testing.T, own task, add func(*result), aband
 	ctx, cancel := context.WithCancel(context.Background())
 	t.Cleanup(func() {
 		cancel()
-		x := &result{Result: cluster.result(), task: own, evidence: evidence{aimed: cluster.aimTrace()}}
+		x := &result{Result: cluster.result(), task: own, aimed: cluster.aimTrace()}
 		x.warnings = cluster.hazardWarnings()
 		add(x)
 		if x.Verdict.IsFailure() && x.Reason != "" {

@@ -15,7 +15,6 @@ import (
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
-	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // Option configures [Run], [Explore], or [New].
@@ -78,7 +77,7 @@ func (s *settings) config() raftsim.Config {
 		return simserver.ScenarioConfig(s.scenario)
 	case s.members == 0 && !s.faults: // a single member that is as fast as possible
 		c := simserver.DefaultConfig(1)
-		c.Network.Latency = action.Latency{Range: unit.Range{Min: action.MinLatency, Max: action.MinLatency}}
+		c.Network.Latency = action.Latency{Min: action.MinLatency, Max: action.MinLatency}
 		c.Disk = raftsim.Disk{}
 		return c
 	}

@@ -65,7 +65,7 @@ type evidence struct {
 
 // newResult returns the result of a task that has not run yet.
 func newResult(t task) *result {
-	x := &result{task: t, facts: facts{isSchedule: t.isSchedule(), isInRealTime: t.RealTime > 0}}
+	x := &result{task: t, isSchedule: t.isSchedule(), isInRealTime: t.RealTime > 0}
 	x.Seed = t.Seed
 	return x
 }

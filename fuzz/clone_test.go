@@ -17,7 +17,7 @@ type counting struct {
 
 func (c *counting) Next(*raftsim.Turn) (kv.Request, bool) {
 	*c.count++
-	return kv.RangeRequest{Span: kv.Span{Key: fmt.Sprint(*c.count)}}, true
+	return kv.RangeRequest{Key: fmt.Sprint(*c.count)}, true
 }
 
 func (c *counting) Clone() raftsim.Workload {

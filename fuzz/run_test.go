@@ -14,17 +14,16 @@ func TestEveryViolationIsAFinding(t *testing.T) {
 	passed := linearize.Verdict{Result: linearize.Linearizable}
 	for _, name := range append(guarantee.Names(), "NewGuarantee") {
 		var o Outcome
-		o.setResult(check.Judge(&check.Facts{Verdict: check.Verdict{
+		o.setResult(check.Judge(&check.Facts{
 			Result: linearize.Violation, Store: passed, Commands: passed,
-			Guarantees: []linearize.Property{{Name: name, Result: linearize.Violated, Reason: "it is so"}},
-		}}))
+			Guarantees: []linearize.Property{{Name: name, Result: linearize.Violated, Reason: "it is so"}}}))
 		if o.Property == "" || strings.Contains(o.Property, " ") || o.Detail != "it is so" {
 			t.Errorf("%s is violated, but the outcome is %+v", name, o)
 		}
 	}
 
 	var o Outcome
-	o.setResult(check.Judge(&check.Facts{Verdict: check.Verdict{Store: passed, Commands: passed}}))
+	o.setResult(check.Judge(&check.Facts{Store: passed, Commands: passed}))
 	if o != (Outcome{}) {
 		t.Errorf("all checks pass, but the outcome is %+v", o)
 	}

@@ -141,7 +141,7 @@ func TestEncoding(t *testing.T) {
 		},
 		{
 			RangeRequest{
-				Span: Span{Key: "a"}, Order: SortDescend, Target: SortByValue, KeysOnly: true, CountOnly: true,
+				Key: "a", Order: SortDescend, Target: SortByValue, KeysOnly: true, CountOnly: true,
 				MinModRevision: 1, MaxModRevision: 2, MinCreateRevision: 3, MaxCreateRevision: 4,
 			},
 			"\x01" + "\x01\x01a" + "\x06\x02" + "\x07\x04" + "\x08\x01" + "\x09\x01" +
@@ -151,7 +151,7 @@ func TestEncoding(t *testing.T) {
 			PutRequest{Key: "k", Lease: 31, PrevKV: true, IgnoreValue: true, IgnoreLease: true},
 			"\x02" + "\x01\x01k" + "\x03\x1f" + "\x04\x01" + "\x05\x01" + "\x06\x01" + "\x00",
 		},
-		{DeleteRangeRequest{Span: Span{Key: "k"}, PrevKV: true}, "\x03" + "\x01\x01k" + "\x03\x01" + "\x00"},
+		{DeleteRangeRequest{Key: "k", PrevKV: true}, "\x03" + "\x01\x01k" + "\x03\x01" + "\x00"},
 		{TxnRequest{Compare: []Compare{{Key: "k", End: "m", Target: TargetLease}}}, "\x04" + "\x01" + "\x01\x01k" + "\x02\x04" + "\x06\x01m" + "\x00" + "\x00"},
 		{CompactRequest{Revision: 7}, "\x05" + "\x01\x07" + "\x00"},
 		{LeaseGrantRequest{ID: 31, TTL: 60}, "\x06" + "\x01\x1f" + "\x02\x3c" + "\x00"},
@@ -161,12 +161,12 @@ func TestEncoding(t *testing.T) {
 		{LeaseListRequest{}, "\x0a\x00"},
 		{AlarmRequest{Action: DisarmAlarm, Member: 3, Alarm: NoSpace}, "\x0b" + "\x01\x02" + "\x02\x03" + "\x03\x01" + "\x00"},
 		{PutRequest{Key: "counter", Value: "6"}, "\x02" + "\x01\x07counter" + "\x02\x016" + "\x00"},
-		{DeleteRangeRequest{Span: Span{Key: "k", End: "\x00"}}, "\x03" + "\x01\x01k" + "\x02\x01\x00" + "\x00"},
+		{DeleteRangeRequest{Key: "k", End: "\x00"}, "\x03" + "\x01\x01k" + "\x02\x01\x00" + "\x00"},
 		{
 			TxnRequest{
 				Compare: []Compare{{Key: "k", Target: TargetValue, Operator: NotEqual, Number: 1, Value: "5"}},
 				Success: []Request{PutRequest{Key: "k"}, TxnRequest{}},
-				Failure: []Request{RangeRequest{Span: Span{Key: "k"}}},
+				Failure: []Request{RangeRequest{Key: "k"}},
 			},
 			"\x04" + "\x01" + "\x01\x01k" + "\x02\x03" + "\x03\x03" + "\x04\x01" + "\x05\x015" + "\x00" +
 				"\x02" + "\x02\x01\x01k\x00" + "\x02" + "\x04\x00" +
@@ -255,7 +255,7 @@ func FuzzDecodeRequest(f *testing.F) {
 		TxnRequest{
 			Compare: []Compare{{Key: "counter", Target: TargetValue, Value: "5"}, {Key: "leader", Target: TargetCreate}},
 			Success: []Request{PutRequest{Key: "counter", Value: "6"}, TxnRequest{Failure: []Request{PutRequest{Key: "a"}}}},
-			Failure: []Request{RangeRequest{Span: Span{Key: "counter"}}},
+			Failure: []Request{RangeRequest{Key: "counter"}},
 		},
 	} {
 		f.Add(AppendRequest(nil, r))

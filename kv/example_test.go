@@ -25,7 +25,7 @@ func Example() {
 	swap := kv.TxnRequest{
 		Compare: []kv.Compare{{Key: "config/size", Target: kv.TargetValue, Value: "3"}},
 		Success: []kv.Request{kv.PutRequest{Key: "config/size", Value: "5"}},
-		Failure: []kv.Request{kv.RangeRequest{Span: kv.Span{Key: "config/size"}}},
+		Failure: []kv.Request{kv.RangeRequest{Key: "config/size"}},
 	}
 	apply(swap)
 	apply(swap)

@@ -72,10 +72,10 @@ type RangeRequest struct {
 }
 
 // Get returns a request that reads one key.
-func Get(key string) RangeRequest { return RangeRequest{Span: Span{Key: key}} }
+func Get(key string) RangeRequest { return RangeRequest{Key: key} }
 
 // Delete returns a request that deletes one key.
-func Delete(key string) DeleteRangeRequest { return DeleteRangeRequest{Span: Span{Key: key}} }
+func Delete(key string) DeleteRangeRequest { return DeleteRangeRequest{Key: key} }
 
 // SortOrder is the direction of a sort.
 type SortOrder uint8

@@ -3,6 +3,7 @@ package kv
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"testing"
@@ -10,7 +11,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-func get(key string) Request           { return RangeRequest{Span: Span{Key: key}} }
+func get(key string) Request           { return RangeRequest{Key: key} }
 func put(key string) Request           { return PutRequest{Key: key, Value: "v"} }
 func del(key, end string) Request      { return DeleteRangeRequest{Span: Span{key, end}} }
 func then(ops ...Request) Request      { return TxnRequest{Success: ops} }
@@ -40,7 +41,7 @@ func TestValidate(t *testing.T) {
 		{"put of an empty value", PutRequest{Key: "k"}, nil},
 		{"delete", del("k", ""), nil},
 		{"an inverted range", del("z", "a"), nil},
-		{"negative revision and limit", RangeRequest{Span: Span{Key: "k"}, Revision: -5, Limit: -5}, nil},
+		{"negative revision and limit", RangeRequest{Key: "k", Revision: -5, Limit: -5}, nil},
 		{"an empty transaction", TxnRequest{}, nil},
 
 		{"compaction", CompactRequest{Revision: -1}, nil},
@@ -53,9 +54,9 @@ func TestValidate(t *testing.T) {
 		{"unknown alarm", AlarmRequest{Alarm: Corrupt + 1}, ErrUnknownAlarm},
 		{"unknown alarm action", AlarmRequest{Action: DisarmAlarm + 1}, ErrUnknownAlarm},
 
-		{"sorted", RangeRequest{Span: Span{Key: "k"}, Order: SortDescend, Target: SortByValue}, nil},
-		{"unknown order", RangeRequest{Span: Span{Key: "k"}, Order: SortDescend + 1}, ErrInvalidSort},
-		{"unknown target", then(RangeRequest{Span: Span{Key: "k"}, Target: SortByValue + 1}), ErrInvalidSort},
+		{"sorted", RangeRequest{Key: "k", Order: SortDescend, Target: SortByValue}, nil},
+		{"unknown order", RangeRequest{Key: "k", Order: SortDescend + 1}, ErrInvalidSort},
+		{"unknown target", then(RangeRequest{Key: "k", Target: SortByValue + 1}), ErrInvalidSort},
 		{"unknown order, no key", RangeRequest{Order: SortDescend + 1}, ErrEmptyKey},
 		{"value kept", PutRequest{Key: "k", IgnoreValue: true, Lease: 1}, nil},
 		{"lease kept", PutRequest{Key: "k", IgnoreLease: true, Value: "v"}, nil},
@@ -69,7 +70,7 @@ func TestValidate(t *testing.T) {
 		{"nothing", nil, ErrKeyNotFound},
 		{"nothing in a branch", then(get("k"), nil), ErrKeyNotFound},
 		{"get without a key", RangeRequest{}, ErrEmptyKey},
-		{"get without a key, to the end", RangeRequest{Span: Span{End: "\x00"}}, ErrEmptyKey},
+		{"get without a key, to the end", RangeRequest{End: "\x00"}, ErrEmptyKey},
 		{"put without a key", PutRequest{Value: "v"}, ErrEmptyKey},
 		{"delete without a key", del("", "b"), ErrEmptyKey},
 		{"compare without a key", TxnRequest{Compare: []Compare{{}}}, ErrEmptyKey},
@@ -219,9 +220,7 @@ func flattenChanges(ops []Request, branches map[int]bool, all *[]change, number 
 			txn := *number
 			for _, success := range []bool{true, false} {
 				inside := map[int]bool{txn: success}
-				for t, s := range branches {
-					inside[t] = s
-				}
+				maps.Copy(inside, branches)
 				ops := r.Failure
 				if success {
 					ops = r.Success
@@ -279,8 +278,8 @@ func TestValidateOfASmallTransactionAllocatesNothing(t *testing.T) {
 }
 
 func TestIsSerializable(t *testing.T) {
-	get := RangeRequest{Span: Span{Key: "x"}}
-	staleGet := RangeRequest{Span: Span{Key: "x"}, Serializable: true}
+	get := RangeRequest{Key: "x"}
+	staleGet := RangeRequest{Key: "x", Serializable: true}
 	for _, test := range []struct {
 		request Request
 		want    bool

@@ -92,9 +92,9 @@ func (ch *checker) checkConfigChange(m *member, before raft.State) {
 // newestChange returns the position of the newest configuration in a member's log.
 func (ch *checker) newestChange(id raft.ID) raft.Position {
 	log := ch.logs[id]
-	for i := len(log) - 1; i >= 0; i-- {
-		if ch.seenEntries[log[i]].entry.Kind == raft.ConfigChange {
-			return log[i]
+	for _, l := range slices.Backward(log) {
+		if ch.seenEntries[l].entry.Kind == raft.ConfigChange {
+			return l
 		}
 	}
 	return raft.Position{}

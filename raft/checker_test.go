@@ -111,8 +111,8 @@ func (ch *checker) stateAt(i raft.Index) string {
 
 // configuration is the newest one that is committed.
 func (ch *checker) configuration() raft.Configuration {
-	for i := len(ch.committed) - 1; i >= 0; i-- {
-		if e := ch.committed[i].entry; e.Kind == raft.ConfigChange {
+	for _, v := range slices.Backward(ch.committed) {
+		if e := v.entry; e.Kind == raft.ConfigChange {
 			c, _ := raft.DecodeConfiguration(e.Data)
 			return c
 		}

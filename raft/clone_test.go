@@ -102,7 +102,7 @@ func perturb(n *raft.Node, now time.Duration, sequence uint64, choose chooser) {
 	case 3:
 		m = &raft.ReadIndex{Term: n.Term(), Request: id}
 	case 4:
-		m = &raft.AppendEntriesReply{Term: n.Term(), Success: true, Match: n.Last().Index, ReplyHeader: raft.ReplyHeader{Round: sequence}}
+		m = &raft.AppendEntriesReply{Term: n.Term(), Success: true, Match: n.Last().Index, Round: sequence}
 	case 5:
 		m = &raft.AppendEntriesReply{Term: n.Term(), Prev: n.Last().Index}
 	case 6:

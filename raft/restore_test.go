@@ -121,7 +121,7 @@ func TestRestoreLoss(t *testing.T) {
 	for _, x := range []struct{ first, second, want raft.Position }{{near, far, far}, {far, near, far}, {first: far}} {
 		config := testConfig(raft.PaperOptions())
 		config.ID = 1
-		base := raft.Base{TermVote: raft.TermVote{Term: 1}}
+		base := raft.Base{Term: 1}
 		base.Snapshot.Members.Voters = []raft.ID{1, 2, 3}
 		n, err := raft.Restore(config, base, []raft.Record{raft.Loss{Last: x.first}, raft.Loss{Last: x.second}}, 1)
 		if err != nil || n.State().Lost != x.want {

@@ -30,7 +30,7 @@ func TestRepliesFromUnknownMembersAreIgnored(t *testing.T) {
 		message raft.Message
 	}{
 		{"pre-vote", candidate, &raft.RequestPreVoteReply{Term: candidate.Term() + 1, Granted: true}},
-		{"acknowledgement", leader, &raft.AppendEntriesReply{Term: 1, Success: true, Match: 1, ReplyHeader: raft.ReplyHeader{Round: 1}}},
+		{"acknowledgement", leader, &raft.AppendEntriesReply{Term: 1, Success: true, Match: 1, Round: 1}},
 		{"refusal", leader, &raft.AppendEntriesReply{Term: 1, Prev: 1, Conflict: raft.Position{Index: 1}}},
 		{"reply to a read", leader, &raft.ReadIndexReply{Term: 1, Index: 1}},
 	} {
@@ -144,7 +144,7 @@ func TestOldRoundsConfirmNothing(t *testing.T) {
 func TestLossRecoverySurvivesCrash(t *testing.T) {
 	config := testConfig(raft.EtcdOptions())
 	config.ID = 1
-	base := raft.Base{TermVote: raft.TermVote{Term: 1}, Snapshot: raft.Snapshot{Members: raft.Configuration{Voters: []raft.ID{1}}}}
+	base := raft.Base{Term: 1, Snapshot: raft.Snapshot{Members: raft.Configuration{Voters: []raft.ID{1}}}}
 	tail := []raft.Record{
 		raft.Loss{Last: raft.Position{Term: 1, Index: 1}},
 		&raft.Append{Entries: []raft.Entry{{Term: 1, Index: 1}}},

@@ -26,7 +26,7 @@ func (k *Worker) Next(t *raftsim.Turn) (kv.Request, bool) {
 			return k.take(next.KVs), true
 		}
 	}
-	return kv.RangeRequest{Span: kv.Span{Key: "next"}}, k.taken < k.Jobs
+	return kv.RangeRequest{Key: "next"}, k.taken < k.Jobs
 }
 
 // take takes the next job.

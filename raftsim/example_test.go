@@ -37,7 +37,7 @@ func Example() {
 	must(w.Do(action.Restart{}))
 	w.Run(unit.Second)
 
-	response, err := w.Send("ann", 1, kv.RangeRequest{Span: kv.Span{Key: "color"}})
+	response, err := w.Send("ann", 1, kv.RangeRequest{Key: "color"})
 	must(err)
 	fmt.Println("read:", response)
 	fmt.Println(check.Run(w))

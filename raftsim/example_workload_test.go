@@ -28,7 +28,7 @@ func (k *Ticker) Next(t *raftsim.Turn) (kv.Request, bool) {
 		return nil, false
 	}
 	if t.Choose(4) == 3 {
-		return kv.RangeRequest{Span: kv.Span{Key: t.Name}}, true
+		return kv.RangeRequest{Key: t.Name}, true
 	}
 	k.made++
 	t.Pause = t.Duration(unit.Range{Min: unit.Millisecond, Max: unit.Second})

@@ -41,7 +41,7 @@ func traceUntil(w *World, until unit.Time) string {
 // A removed member stops as soon as it reaches a member that knows of the removal, and can't restart. Its clients
 // move to other members.
 func TestRemovedMemberStops(t *testing.T) {
-	stale := kv.RangeRequest{Span: kv.Span{Key: "k"}, Serializable: true}
+	stale := kv.RangeRequest{Key: "k", Serializable: true}
 	w := simtestutil.NewWorld(t, watchAtS3Config(
 		action.Scheduled{At: 2 * unit.Second, Action: action.Partition{A: []action.Target{3}}},
 		action.Scheduled{At: 3 * unit.Second, Action: action.Reconfigure{Remove: []action.Target{3}}},

@@ -33,7 +33,7 @@ func lostResponseConfig(r kv.Request) Config {
 }
 
 func TestRetryRule(t *testing.T) {
-	increment := kv.TxnRequest{Success: []kv.Request{kv.RangeRequest{Span: kv.Span{Key: "n"}}, kv.PutRequest{Key: "n", Value: "x"}}}
+	increment := kv.TxnRequest{Success: []kv.Request{kv.RangeRequest{Key: "n"}, kv.PutRequest{Key: "n", Value: "x"}}}
 	c := lostResponseConfig(increment)
 	w := simtestutil.NewWorld(t, c)
 	w.RunUntil(10 * unit.Second)

@@ -46,7 +46,7 @@ func TestSend(t *testing.T) {
 	if r, err := w.Send("ann", action.Leader, kv.PutRequest{Key: "k", Value: "v"}); err != nil || r.At() != 2 {
 		t.Errorf("%v, %v", r, err)
 	}
-	if r, err := w.Send("ann", 2, kv.RangeRequest{Span: kv.Span{Key: "k"}, Revision: 7}); r != nil || !errors.Is(err, kv.ErrFutureRevision) {
+	if r, err := w.Send("ann", 2, kv.RangeRequest{Key: "k", Revision: 7}); r != nil || !errors.Is(err, kv.ErrFutureRevision) {
 		t.Errorf("%v, %v", r, err)
 	}
 	if err := w.Do(action.Partition{A: []action.Target{action.Leader}}); err != nil {
@@ -58,7 +58,7 @@ func TestSend(t *testing.T) {
 	if err := w.Do(action.PauseClient{Client: "ann", For: unit.Second}); err != nil {
 		t.Fatal(err)
 	}
-	if r, err := w.Send("ann", action.Leader, kv.RangeRequest{Span: kv.Span{Key: "k"}}); r == nil || err != nil || w.Now() < unit.Second {
+	if r, err := w.Send("ann", action.Leader, kv.RangeRequest{Key: "k"}); r == nil || err != nil || w.Now() < unit.Second {
 		t.Errorf("%v, %v at %d", r, err, w.Now())
 	}
 	if v := check.Run(w); v.Err() != nil || v.Operations() != 3 || v.Store.Refused != 1 {

@@ -40,7 +40,7 @@ var sampleFaults = []action.Action{
 	action.SetWallClock{Member: 2, By: unit.Second},
 	action.SlowDisk{Member: 2, Factor: 2},
 	action.UnreadableSector{Member: 2},
-	action.When{Pattern: action.Pattern{Event: "alarm-raised"}, Times: 1, Action: action.Crash{Member: 2}},
+	action.When{Event: "alarm-raised", Times: 1, Action: action.Crash{Member: 2}},
 	action.Wipe{Member: 2},
 }
 

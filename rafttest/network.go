@@ -145,7 +145,7 @@ func (c *cluster) sendRequest(call *rpcCall) {
 	if client := call.from - len(c.members); client >= 0 {
 		call.operation = c.clients[client].currentOp
 	}
-	call.request = &trace.Message{Message: message.Message{Class: message.OtherRPC}, Method: call.method, Sent: c.now()}
+	call.request = &trace.Message{Class: message.OtherRPC, Method: call.method, Sent: c.now()}
 	args := c.newArgumentsFor(call.method)
 	switch {
 	case args == nil || gobDecode(call.args, args) != nil:

@@ -74,7 +74,7 @@ type result struct {
 }
 
 func newResult(seed uint64, v seedtest.Verdict, reason string) *result {
-	return &result{Outcome: seedtest.Outcome{Seed: faults.BaseSeed(seed), Verdict: v, Reason: reason}}
+	return &result{Seed: faults.BaseSeed(seed), Verdict: v, Reason: reason}
 }
 
 // newFailure returns the result of a run that has a finding.

@@ -178,7 +178,7 @@ func (s *testSearch) run(task testTask) *testResult {
 
 // interpret derives a verdict from the results of testWorker.Run.
 func (s *testSearch) interpret(task testTask, exit gotest.Exit[testRecord], err error) *testResult {
-	r := &testResult{Outcome: seedtest.Outcome{Seed: task.Seed}, task: task, output: exit.Output}
+	r := &testResult{Seed: task.Seed, task: task, output: exit.Output}
 	for _, record := range exit.Records {
 		r.add(record)
 	}

@@ -43,7 +43,7 @@ func TestAuthorizationFollowsTheLog(t *testing.T) {
 	send(follower, alice, put("x", "revoked"), auth.ErrPermissionDenied) // she still has the role there
 	c.settle()
 	send(follower, alice, getX(), auth.ErrPermissionDenied)
-	send(follower, alice, kv.RangeRequest{Span: kv.Span{Key: "x"}, Serializable: true}, auth.ErrPermissionDenied)
+	send(follower, alice, kv.RangeRequest{Key: "x", Serializable: true}, auth.ErrPermissionDenied)
 	send(follower, alice, kv.LeaseKeepAliveRequest{ID: 1}, auth.ErrPermissionDenied)
 	send(follower, root, kv.LeaseKeepAliveRequest{ID: 1}, nil)
 	c.settle()

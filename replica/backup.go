@@ -50,5 +50,5 @@ func (b Backup) Bootstrap(state *machine.Machine, snapshot io.Writer) (raft.Base
 
 	size, checksum, err := (&SnapshotJob{Last: b.Last, State: state}).Encode(snapshot)
 	metadata := raft.Snapshot{Last: b.Last, Members: b.Members, Size: size, Checksum: checksum}
-	return raft.Base{TermVote: raft.TermVote{Term: b.Last.Term}, Snapshot: metadata}, err
+	return raft.Base{Term: b.Last.Term, Snapshot: metadata}, err
 }

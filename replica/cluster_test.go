@@ -274,7 +274,7 @@ func (c *cluster) elect(m *member) {
 
 func put(key, value string) kv.Request { return kv.PutRequest{Key: key, Value: value} }
 
-func getX() kv.Request { return kv.RangeRequest{Span: kv.Span{Key: "x"}} }
+func getX() kv.Request { return kv.RangeRequest{Key: "x"} }
 
 func describe(in replica.Input) string {
 	switch in := in.(type) {

@@ -257,7 +257,7 @@ func TestSnapshotMustMatchItsName(t *testing.T) {
 		intact := x.size+x.checksum == 0
 		changed.Size, changed.Checksum = name.Size+x.size, name.Checksum+x.checksum
 		var log wal.Writer
-		disk := diskWith(log.Append(raft.Base{TermVote: raft.TermVote{Term: 1}, Snapshot: changed}).Data)
+		disk := diskWith(log.Append(raft.Base{Term: 1, Snapshot: changed}).Data)
 		disk.Snapshot = func(raft.Snapshot) (io.Reader, error) { return bytes.NewReader(file.Bytes()), nil }
 		_, report, err := replica.Open(config, disk)
 		if err != nil || errors.Is(report.SnapshotErr, replica.ErrChecksum) == intact ||

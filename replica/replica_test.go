@@ -246,8 +246,8 @@ func TestImmediateReplies(t *testing.T) {
 		response string
 	}{
 		{kv.PutRequest{}, kv.ErrEmptyKey, ""},
-		{kv.RangeRequest{Span: kv.Span{Key: "x"}, Serializable: true}, nil, "(none)"},
-		{kv.RangeRequest{Span: kv.Span{Key: "x"}, Serializable: true, Revision: 9}, kv.ErrFutureRevision, ""},
+		{kv.RangeRequest{Key: "x", Serializable: true}, nil, "(none)"},
+		{kv.RangeRequest{Key: "x", Serializable: true, Revision: 9}, kv.ErrFutureRevision, ""},
 	}
 
 	for _, test := range tests {
@@ -408,7 +408,7 @@ func TestOpenRejectsIncompleteArguments(t *testing.T) {
 	}
 
 	var w wal.Writer
-	base := w.Append(raft.Base{TermVote: raft.TermVote{Term: 1}, Snapshot: raft.Snapshot{
+	base := w.Append(raft.Base{Term: 1, Snapshot: raft.Snapshot{
 		Last: raft.Position{Term: 1, Index: 1}, Members: raft.Configuration{Voters: []raft.ID{1}},
 	}})
 	if _, _, err := replica.Open(replica.DefaultConfig(1, 1), diskWith(base.Data)); err == nil || !strings.Contains(err.Error(), "DiskContents.Snapshot") {

@@ -37,7 +37,7 @@ func Example() {
 		panic(err)
 	}
 
-	response, err := node.Do(ctx, kv.RangeRequest{Span: kv.Span{Key: "visits"}})
+	response, err := node.Do(ctx, kv.RangeRequest{Key: "visits"})
 	if err != nil {
 		panic(err)
 	}

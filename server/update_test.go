@@ -42,7 +42,7 @@ func (f updateFixture) mustDo(request kv.Request) kv.Response {
 
 func (f updateFixture) get() kv.KeyValue {
 	f.t.Helper()
-	return f.mustDo(kv.RangeRequest{Span: kv.Span{Key: "k"}}).(kv.RangeResponse).KVs[0]
+	return f.mustDo(kv.RangeRequest{Key: "k"}).(kv.RangeResponse).KVs[0]
 }
 
 // afterTxn calls hook after each transaction, whose response is lost if that returns an error.
@@ -134,7 +134,7 @@ func TestUpdateRetriesAfterConflict(t *testing.T) {
 	f.mustDo(kv.LeaseGrantRequest{ID: 7, TTL: 3600})
 	rivals := []kv.Request{
 		kv.PutRequest{Key: "k"},
-		kv.DeleteRangeRequest{Span: kv.Span{Key: "k"}},
+		kv.DeleteRangeRequest{Key: "k"},
 		kv.PutRequest{Key: "k", Value: "rival", Lease: 7},
 	}
 	var seen []string

@@ -182,7 +182,7 @@ func TestFaultsFollowRequests(t *testing.T) {
 func TestPolling(t *testing.T) {
 	list := record(t, Config{Seed: 1, Kinds: faults.Set{Without: faults.Permanent()}}, func(s *Session) {
 		for began := time.Now(); time.Since(began) < 10*time.Minute; time.Sleep(time.Second) {
-			send(s, kv.RangeRequest{Span: kv.Span{Key: "k"}})
+			send(s, kv.RangeRequest{Key: "k"})
 		}
 	})
 	i := slices.IndexFunc(list, func(f timedFault) bool { return f.at > denseTime+2*time.Second })
@@ -211,10 +211,9 @@ func TestAllCommandsAreValid(t *testing.T) {
 				t.Fatal(err)
 			}
 
-			g := generator{Rand: rand.New(rand.NewPCG(1, 2)), maxTTL: maxTTL, Activity: simserver.Activity{
+			g := generator{Rand: rand.New(rand.NewPCG(1, 2)), maxTTL: maxTTL,
 				Clients: []string{"c1"}, Watchers: []string{"c1"}, SpareMembers: []string{"S1"}, HasTokens: true,
-				Leases: []simserver.Lease{{Client: "c1", TTL: time.Second}},
-			}}
+				Leases: []simserver.Lease{{Client: "c1", TTL: time.Second}}}
 			for id := range members {
 				g.members = append(g.members, raft.Name(raft.ID(id+1)))
 			}

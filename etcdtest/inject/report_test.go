@@ -12,7 +12,7 @@ import (
 func TestChoiceOfHazard(t *testing.T) {
 	hazards := []steps.Hazard{{Kind: "overwrite", Site: "a.go:1"}, {Kind: "repeated-write", Site: "a.go:2"}}
 	result := func(v seedtest.Verdict, list ...steps.Hazard) *Result {
-		return &Result{Outcome: seedtest.Outcome{Verdict: v}, Hazards: slices.Clone(list), HasAllHazards: true}
+		return &Result{Verdict: v, Hazards: slices.Clone(list), HasAllHazards: true}
 	}
 	described := func(requests int) *Result {
 		recorder := steps.NewRecorder(func() time.Duration { return 0 })

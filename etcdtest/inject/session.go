@@ -191,7 +191,7 @@ func (s *Session) Faults() (list []seedtest.Fault) {
 // Result checks the run so far. The caller raises its verdict if the program has failed.
 func (s *Session) Result() Result {
 	r := Result{
-		Outcome: seedtest.Outcome{Seed: s.config.Seed, Verdict: seedtest.Passed, Faults: s.Faults()},
+		Seed: s.config.Seed, Verdict: seedtest.Passed, Faults: s.Faults(),
 		Summary: s.Summary(), Storms: s.Storms(),
 	}
 	r.HasRandomFaults = len(r.Faults) > int(s.idleFaults.Load())

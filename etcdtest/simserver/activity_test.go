@@ -37,7 +37,7 @@ func TestSummaryAndSteps(t *testing.T) {
 		}
 
 		must(t, c.Exec("when op-invoked of write drop response"))
-		must(t, do(kv.TxnRequest{Success: []kv.Request{kv.RangeRequest{Span: kv.Span{Key: "k"}}}}))
+		must(t, do(kv.TxnRequest{Success: []kv.Request{kv.RangeRequest{Key: "k"}}}))
 		if c.put(1, "k") == nil {
 			t.Error("the response to the first write was not dropped")
 		}
@@ -65,7 +65,7 @@ func TestSummaryAndSteps(t *testing.T) {
 // The members record the watches and the refusals of a client in another process.
 func TestStepsOfOtherProcesses(t *testing.T) {
 	inBubble(t, func(t *testing.T, c testCluster) {
-		c.Member(2).Watch(c.clientContext()).Create(watch.CreateRequest{Span: kv.Span{Key: "k"}, Start: 1})
+		c.Member(2).Watch(c.clientContext()).Create(watch.CreateRequest{Key: "k", Start: 1})
 		must(t, c.put(1, "k"))
 		time.Sleep(time.Second)
 		must(t, c.Exec("isolate S2"))

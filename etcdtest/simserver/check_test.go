@@ -16,7 +16,6 @@ import (
 	"github.com/castaway-kv/castaway/internal/seedtest/gotest"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/watch"
-	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/check"
@@ -105,7 +104,7 @@ func sendAnything(ctx context.Context, c *Cluster, rng *rand.Rand) {
 func fill(t *testing.T, c *Cluster, member raft.ID) {
 	t.Helper()
 	for range 200 {
-		_, err := c.Member(member).Do(t.Context(), kv.RangeRequest{Span: kv.Span{Key: strings.Repeat("k", 50_000)}})
+		_, err := c.Member(member).Do(t.Context(), kv.RangeRequest{Key: strings.Repeat("k", 50_000)})
 		must(t, err)
 	}
 	if size := c.records.spool.size(); size <= maxRecheckBytes {
@@ -124,7 +123,7 @@ func TestCheckReportsBug(t *testing.T) {
 			time.Sleep(5 * time.Second)
 			_, err := c.Member(2).Do(t.Context(), kv.PutRequest{Key: "x"})
 			must(t, errors.Join(err, c.Check()))
-			_, err = c.Member(1).Do(t.Context(), kv.RangeRequest{Span: kv.Span{Key: "x"}})
+			_, err = c.Member(1).Do(t.Context(), kv.RangeRequest{Key: "x"})
 			must(t, err)
 			if when == "early" {
 				fill(t, c, 2)
@@ -183,7 +182,7 @@ func TestExcuseDoesNotApplyBackward(t *testing.T) {
 			time.Sleep(5 * time.Second)
 			_, err := c.Member(2).Do(t.Context(), kv.PutRequest{Key: "x", Value: "v"})
 			must(t, err)
-			get := kv.RangeRequest{Span: kv.Span{Key: "x"}}
+			get := kv.RangeRequest{Key: "x"}
 			if staleRead {
 				_, err = c.Member(1).Do(t.Context(), get)
 				must(t, err)
@@ -204,8 +203,8 @@ func TestCheckSaysWhatWasChecked(t *testing.T) {
 		if err := c.Check(); !errors.Is(err, ErrNoRequests) {
 			t.Errorf("without requests: error = %v, want %v", err, ErrNoRequests)
 		}
-		go watchFor(t.Context(), c, 2, watch.CreateRequest{Span: kv.Span{Key: "k"}, Start: 1}, time.Second)
-		for _, r := range []kv.Request{kv.PutRequest{Key: "k"}, kv.RangeRequest{Span: kv.Span{Key: "k"}}} {
+		go watchFor(t.Context(), c, 2, watch.CreateRequest{Key: "k", Start: 1}, time.Second)
+		for _, r := range []kv.Request{kv.PutRequest{Key: "k"}, kv.RangeRequest{Key: "k"}} {
 			_, err := c.Member(1).Do(t.Context(), r)
 			must(t, err)
 		}
@@ -266,7 +265,7 @@ func TestThousandsAtOnce(t *testing.T) {
 		clients.Wait()
 		_, err := verify(c)
 		must(t, err)
-		if got, want := c.Checked().Counts, (check.Counts{Coverage: linearize.Coverage{Operations: 3 * n}, Entries: 2 * n, Watches: n, Events: n}); got != want {
+		if got, want := c.Checked().Counts, (check.Counts{Operations: 3 * n, Entries: 2 * n, Watches: n, Events: n}); got != want {
 			t.Errorf("checked %+v, want %+v", got, want)
 		}
 	})

@@ -83,7 +83,7 @@ func (c testCluster) put(member raft.ID, key string) error {
 
 func (c testCluster) exists(member raft.ID, key string) bool {
 	c.t.Helper()
-	response, err := c.Member(member).Do(c.clientContext(), kv.RangeRequest{Span: kv.Span{Key: key}})
+	response, err := c.Member(member).Do(c.clientContext(), kv.RangeRequest{Key: key})
 	must(c.t, err)
 	return response.(kv.RangeResponse).Count == 1
 }

@@ -23,7 +23,7 @@ func TestDiscardedEvents(t *testing.T) {
 	}
 
 	for from, want := range map[kv.Revision]int{1: 0, 37: 0, 38: 63, 100: 1, 101: 0} {
-		missed, _ := d.missedBy(watch.CreateRequest{Span: kv.Span{Key: "k"}, Start: from})
+		missed, _ := d.missedBy(watch.CreateRequest{Key: "k", Start: from})
 		if len(missed) != want {
 			t.Errorf("a watcher from revision %d gets %d events; want %d", from, len(missed), want)
 		}

@@ -89,8 +89,8 @@ func (c testCluster) start(member raft.ID, request kv.Request) <-chan string {
 
 var (
 	aPut       = kv.PutRequest{Key: "k"}
-	aGet       = kv.RangeRequest{Span: kv.Span{Key: "k"}}
-	aStaleGet  = kv.RangeRequest{Span: kv.Span{Key: "k"}, Serializable: true}
+	aGet       = kv.RangeRequest{Key: "k"}
+	aStaleGet  = kv.RangeRequest{Key: "k", Serializable: true}
 	aKeepAlive = kv.LeaseKeepAliveRequest{ID: 1}
 	aTTL       = kv.LeaseTimeToLiveRequest{ID: 1}
 )

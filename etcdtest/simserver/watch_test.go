@@ -51,7 +51,7 @@ func TestWatchersShareStream(t *testing.T) {
 		expectResponses(t, stream, "0 created", "7 created")
 
 		stream.Create(watch.CreateRequest{Span: watchedKey, ID: 7})
-		stream.Create(watch.CreateRequest{Span: kv.Span{Key: "b", End: "a"}})
+		stream.Create(watch.CreateRequest{Key: "b", End: "a"})
 		expectResponses(t, stream, watch.ErrDuplicateID.Error(), watch.ErrEmptyRange.Error())
 
 		must(t, c.put(1, "k"))
@@ -119,7 +119,7 @@ func TestWatchersAreAnnouncedInOrder(t *testing.T) {
 		stream := c.Member(2).Watch(c.clientContext())
 		const keys = "zyx-wvu-tsrqponm"
 		for _, key := range keys {
-			r := watch.CreateRequest{Span: kv.Span{Key: string(key)}}
+			r := watch.CreateRequest{Key: string(key)}
 			if key == '-' {
 				r.End = "!" // invalid
 			}
@@ -160,7 +160,7 @@ func TestStreamKeepsOrderOfRevisions(t *testing.T) {
 		stream := c.Member(2).Watch(c.clientContext())
 		const keys, rounds = "abcde", 20
 		for _, key := range keys {
-			stream.Create(watch.CreateRequest{Span: kv.Span{Key: string(key)}})
+			stream.Create(watch.CreateRequest{Key: string(key)})
 			receive(stream)
 		}
 

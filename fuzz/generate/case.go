@@ -159,7 +159,7 @@ func randomizeCluster(rng Source, s *featureSet, c *raftsim.Config) {
 
 	longest := millis(rng, "latency", 1, 20)
 	c.Network.Latency = action.Latency{
-		Range: unit.Range{Min: longest / unit.Time(1+rng("shortest", 4)), Max: longest},
+		Min: longest / unit.Time(1+rng("shortest", 4)), Max: longest,
 		Shape: random.Shape(rng("shape", 3)),
 	}
 	c.Network.Reorder = mix.Pick(rng, "reorder", 0, unit.Always/2, unit.Always)

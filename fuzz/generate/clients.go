@@ -204,7 +204,7 @@ func watchClients() []raftsim.Client {
 	return []raftsim.Client{
 		{Name: "all", Watch: &action.Watch{Span: kv.Prefix(""), Start: 1}, Timeout: 500 * ms},
 		{
-			Name: "slow", Watch: &action.Watch{Span: kv.Span{Key: "k0"}, Start: 1, Window: 1}, Timeout: 500 * ms,
+			Name: "slow", Watch: &action.Watch{Key: "k0", Start: 1, Window: 1}, Timeout: 500 * ms,
 			Think: unit.Range{Min: 50 * ms, Max: 300 * ms},
 		},
 		{

@@ -50,7 +50,7 @@ func exampleActions() map[reflect.Type][]action.Action {
 		action.Each{Action: action.Kill{Member: 1}, Members: []action.Target{1, 2}},
 		action.Invoke{Client: "A", Member: 1, Request: kv.Get("k")},
 		action.MultiPartition{Parts: [][]action.Target{{1}, {2}, {3}}},
-		action.When{Pattern: action.Pattern{Event: "becomes-leader"}, Action: action.FailSync{Member: 1}},
+		action.When{Event: "becomes-leader", Action: action.FailSync{Member: 1}},
 	}
 	for seed := range uint64(500) {
 		c := Case(&Profiles[seed%uint64(len(Profiles))], mix.NewSource(seed))

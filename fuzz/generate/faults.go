@@ -306,9 +306,9 @@ func randomConditionalCrash(s *scheduleBuilder) action.Action {
 
 	member := randomMember(s.rng, s.config)
 	return action.When{
-		Pattern: action.Pattern{Event: mix.Pick(s.rng, "event", events...), Member: raft.ID(member)},
-		Times:   vary(s.rng, "times", s.rng("times", 4), 0, 100),
-		Action:  action.Crash{Member: member, Torn: s.rng.CoinFlip("torn")},
+		Event: mix.Pick(s.rng, "event", events...), Member: raft.ID(member),
+		Times:  vary(s.rng, "times", s.rng("times", 4), 0, 100),
+		Action: action.Crash{Member: member, Torn: s.rng.CoinFlip("torn")},
 	}
 }
 
@@ -324,7 +324,7 @@ func sometimesAtEvent(generate func(*scheduleBuilder) action.Action) func(*sched
 			return a
 		}
 		return action.When{
-			Pattern: action.Pattern{Event: mix.Pick(s.rng, "event", events...)}, Times: s.rng("times", 4), Action: a,
+			Event: mix.Pick(s.rng, "event", events...), Times: s.rng("times", 4), Action: a,
 		}
 	}
 }

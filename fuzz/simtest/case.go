@@ -90,7 +90,7 @@ func prependLateRequests(c *raftsim.Config) {
 	}
 
 	slow := c.Network
-	slow.Latency = action.Latency{Range: unit.Range{Min: delay, Max: delay}}
+	slow.Latency = action.Latency{Min: delay, Max: delay}
 	slow.Reorder = unit.Always
 	slowDown := action.SetLink{B: []action.Target{action.Leader}, OneWay: true, Link: &slow}
 	for i := range c.Members {

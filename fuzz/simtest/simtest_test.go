@@ -225,7 +225,7 @@ func TestMisused(t *testing.T) {
 				c.Schedule = append([]action.Scheduled{{Action: action.Crash{Member: 1}}}, c.Schedule...)
 			}
 		case "event":
-			when := action.When{Pattern: action.Pattern{Event: "become-leader"}, Action: action.Heal{}}
+			when := action.When{Event: "become-leader", Action: action.Heal{}}
 			c.Schedule = []action.Scheduled{{Action: when}}
 		}
 		return c

@@ -26,7 +26,7 @@ func grantRole(user, role string) kv.AuthRequest {
 }
 
 func grant(role string, access kv.Access, key, end string) kv.AuthRequest {
-	p := kv.Permission{Access: access, Span: kv.Span{Key: key, End: end}}
+	p := kv.Permission{Access: access, Key: key, End: end}
 	return kv.AuthRequest{Action: kv.RoleGrantPermission, Role: role, Permission: p}
 }
 

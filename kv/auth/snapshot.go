@@ -128,7 +128,7 @@ func Restore(b Reader) State {
 	})
 	roles := readList(b, func() *Role {
 		return &Role{Name: text(), Permissions: readList(b, func() kv.Permission {
-			return kv.Permission{Access: kv.Access(b.Uvarint(math.MaxUint8)), Span: kv.Span{Key: text(), End: text()}}
+			return kv.Permission{Access: kv.Access(b.Uvarint(math.MaxUint8)), Key: text(), End: text()}
 		})}
 	})
 

@@ -105,7 +105,7 @@ func (s *State) read(r kv.AuthRequest) (response kv.AuthResponse, err error) {
 		err = ErrRoleNotFound
 	case role.Name == Root:
 		// The role root may read and write all keys, whatever permissions it was granted.
-		response.Permissions = []kv.Permission{{Access: kv.ReadWriteAccess, Span: kv.Span{End: "\x00"}}}
+		response.Permissions = []kv.Permission{{Access: kv.ReadWriteAccess, End: "\x00"}}
 	default:
 		response.Permissions = slices.Clone(role.Permissions)
 	}

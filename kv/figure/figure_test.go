@@ -10,8 +10,8 @@ import (
 )
 
 func put(key, value string) kv.PutRequest { return kv.PutRequest{Key: key, Value: value} }
-func get(key string) kv.RangeRequest      { return kv.RangeRequest{Span: kv.Span{Key: key}} }
-func del(key string) kv.Request           { return kv.DeleteRangeRequest{Span: kv.Span{Key: key}} }
+func get(key string) kv.RangeRequest      { return kv.RangeRequest{Key: key} }
+func del(key string) kv.Request           { return kv.DeleteRangeRequest{Key: key} }
 
 // storeAfter returns a store that has executed the requests, and the events that they caused.
 func storeAfter(t *testing.T, requests ...kv.Request) (store *mvcc.Store, events []kv.Event) {
@@ -38,7 +38,7 @@ func TestRequestsAndResponses(t *testing.T) {
 		want    Row
 	}{
 		{get("n"), Row{Request: "get n", Response: "n = 41, mod revision 3", Tone: Muted}},
-		{kv.RangeRequest{Span: kv.Span{Key: "n"}, Revision: 2}, Row{
+		{kv.RangeRequest{Key: "n", Revision: 2}, Row{
 			Request: "get n --rev=2", Response: "n = 40, mod revision 2", Tone: Muted,
 		}},
 		{del("other"), Row{Request: "del other", Response: "deleted 0"}},

@@ -21,7 +21,7 @@ func mustApply(m *machine.Machine, now time.Duration, r kv.Request) kv.Response 
 
 // get reads one key; a missing one is all zero.
 func get(m *machine.Machine, key string) (pair kv.KeyValue) {
-	found := mustApply(m, 0, kv.RangeRequest{Span: kv.Span{Key: key}}).(kv.RangeResponse)
+	found := mustApply(m, 0, kv.RangeRequest{Key: key}).(kv.RangeResponse)
 	if len(found.KVs) > 0 {
 		pair = found.KVs[0]
 	}
@@ -121,7 +121,7 @@ func Example_election() {
 
 	// Bob gives up, then ann resigns; cid watches the keys before his own.
 	s := m.Watches().Open()
-	s.Create(watch.CreateRequest{Span: kv.Span{Key: "election/1", End: "election/3"}, NoPut: true})
+	s.Create(watch.CreateRequest{Key: "election/1", End: "election/3", NoPut: true})
 	mustApply(m, 0, kv.LeaseRevokeRequest{ID: 2})
 	fmt.Println("leader:", leader())
 	mustApply(m, 0, kv.LeaseRevokeRequest{ID: 1})
@@ -165,7 +165,7 @@ func Example_watch() {
 	resume()
 	mustApply(m, 0, kv.PutRequest{Key: "config/a", Value: "2"})
 	mustApply(m, 0, kv.PutRequest{Key: "else", Value: "1"})
-	mustApply(m, 0, kv.DeleteRangeRequest{Span: kv.Span{Key: "config/b"}})
+	mustApply(m, 0, kv.DeleteRangeRequest{Key: "config/b"})
 	resume()
 	mustApply(m, 0, kv.PutRequest{Key: "config/a", Value: "3"})
 	mustApply(m, 0, kv.PutRequest{Key: "config/a", Value: "4"})

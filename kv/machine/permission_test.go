@@ -143,7 +143,7 @@ func BenchmarkRecheck100000Watchers(b *testing.B) {
 	s := m.Watches().Open()
 	for i := range 100_000 {
 		s.CreateAs(auth.Caller{Credential: auth.Certificate, User: "alice"},
-			watch.CreateRequest{Span: kv.Span{Key: fmt.Sprint("a", i)}})
+			watch.CreateRequest{Key: fmt.Sprint("a", i)})
 	}
 	for b.Loop() {
 		m.Watches().CancelDenied()

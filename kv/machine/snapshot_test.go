@@ -30,7 +30,7 @@ func snapshots(t testing.TB) (all [][]byte) {
 		kv.PutRequest{Key: "a", Value: "1", Lease: 7},
 		kv.PutRequest{Key: "a", Value: "2", Lease: -1},
 		kv.PutRequest{Key: "b", Value: "\x00", Lease: 7},
-		kv.DeleteRangeRequest{Span: kv.Span{Key: "a"}},
+		kv.DeleteRangeRequest{Key: "a"},
 		kv.CompactRequest{Revision: 3},
 		kv.PutRequest{Key: "c", Lease: 7},
 		kv.AlarmRequest{Action: kv.RaiseAlarm, Member: 2, Alarm: kv.NoSpace},

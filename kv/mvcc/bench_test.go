@@ -55,7 +55,7 @@ func BenchmarkGet(b *testing.B) {
 	i := 0
 	b.ReportAllocs()
 	for b.Loop() {
-		if _, err := s.Range(kv.RangeRequest{Span: kv.Span{Key: keys[i%benchKeys]}}); err != nil {
+		if _, err := s.Range(kv.RangeRequest{Key: keys[i%benchKeys]}); err != nil {
 			b.Fatal(err)
 		}
 		i++
@@ -87,9 +87,9 @@ func BenchmarkRange(b *testing.B) {
 			r    kv.RangeRequest
 		}{
 			{"count all", kv.RangeRequest{Span: kv.Prefix("key/"), CountOnly: true}},
-			{"count half", kv.RangeRequest{Span: kv.Span{Key: middle, End: "\x00"}, CountOnly: true}},
-			{"limit 100", kv.RangeRequest{Span: kv.Span{Key: middle, End: "\x00"}, Limit: 100}},
-			{"read 100", kv.RangeRequest{Span: kv.Span{Key: middle, End: fmt.Sprintf("key/%08d", n/2+100)}}},
+			{"count half", kv.RangeRequest{Key: middle, End: "\x00", CountOnly: true}},
+			{"limit 100", kv.RangeRequest{Key: middle, End: "\x00", Limit: 100}},
+			{"read 100", kv.RangeRequest{Key: middle, End: fmt.Sprintf("key/%08d", n/2+100)}},
 		} {
 			b.Run(fmt.Sprintf("%s of %d", tc.name, n), func(b *testing.B) {
 				b.ReportAllocs()
@@ -217,7 +217,7 @@ func BenchmarkEndOfSpan(b *testing.B) {
 	for _, n := range []int{benchKeys / 10, benchKeys} {
 		s, _ := benchStore(b, n, 64)
 		past := s.Revision()
-		mustApply(b, s, kv.DeleteRangeRequest{Span: kv.Span{Key: "key/", End: fmt.Sprintf("key/%08d", n/2)}})
+		mustApply(b, s, kv.DeleteRangeRequest{Key: "key/", End: fmt.Sprintf("key/%08d", n/2)})
 
 		all := kv.Prefix("key/")
 		rest := kv.Span{Key: fmt.Sprintf("key/%08d", n/2), End: all.End}

@@ -106,7 +106,7 @@ func TestCompactionErrors(t *testing.T) {
 		if !errors.Is(err, step.want) || refusalHadEffect {
 			t.Errorf("at %d: %v, %v, compacted at %d; want %v", step.at, response, err, s.Compacted(), step.want)
 		}
-		if step.want == nil && (response != kv.CompactResponse{Header: kv.Header{Revision: 2}} || s.Compacted() != step.at) {
+		if step.want == nil && (response != kv.CompactResponse{Revision: 2} || s.Compacted() != step.at) {
 			t.Errorf("at %d: %v, compacted at %d", step.at, response, s.Compacted())
 		}
 	}
@@ -257,7 +257,7 @@ func TestDelete(t *testing.T) {
 func TestBump(t *testing.T) {
 	s := New()
 	for _, r := range []kv.Request{
-		kv.PutRequest{Key: "a", Value: "1"}, kv.PutRequest{Key: "b"}, kv.DeleteRangeRequest{Span: kv.Span{Key: "b"}},
+		kv.PutRequest{Key: "a", Value: "1"}, kv.PutRequest{Key: "b"}, kv.DeleteRangeRequest{Key: "b"},
 	} {
 		if _, err := s.Apply(r); err != nil {
 			t.Fatal(err)

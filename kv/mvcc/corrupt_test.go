@@ -37,7 +37,7 @@ func TestCorrupt(t *testing.T) {
 		want  string
 	}{{"corrupt", s, "1"}, {"restored", restored, "1"}, {"clone", right, "0"}} {
 		checkStore(t, x.store)
-		got, err := x.store.Range(kv.RangeRequest{Span: kv.Span{Key: "a"}})
+		got, err := x.store.Range(kv.RangeRequest{Key: "a"})
 		if err != nil || got.KVs[0].Value != x.want || got.KVs[0].ModRevision != 3 || x.store.LatestEvents()[0].KV.Value != x.want {
 			t.Errorf("%s: got %+v (%v), latest %+v; want the value %s", x.name, got, err, x.store.LatestEvents(), x.want)
 		}

@@ -177,7 +177,7 @@ func (s *Store) deferTxn(r kv.TxnRequest) kv.Response {
 		}
 
 		// A read-only transaction contains only ranges, so c.branches has just its own result.
-		response := kv.TxnResponse{Header: kv.Header{Revision: s.revision}, Succeeded: c.branches[0]}
+		response := kv.TxnResponse{Revision: s.revision, Succeeded: c.branches[0]}
 		for _, op := range branch(r, response.Succeeded) {
 			response.Responses = append(response.Responses, s.deferRead(op.(kv.RangeRequest), s.revision))
 		}

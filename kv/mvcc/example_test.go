@@ -16,7 +16,7 @@ func Example() {
 
 	increment := func() error {
 		for {
-			found, err := store.Range(kv.RangeRequest{Span: kv.Span{Key: "counter"}})
+			found, err := store.Range(kv.RangeRequest{Key: "counter"})
 			if err != nil {
 				return err
 			}

@@ -2,6 +2,7 @@ package mvcc
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"testing"
 
@@ -162,9 +163,7 @@ func TestIndexAgainstMap(t *testing.T) {
 			if rapid.Bool().Draw(t, "clone") {
 				x := p.x.clone()
 				want := map[string]bool{}
-				for k, v := range p.want {
-					want[k] = v
-				}
+				maps.Copy(want, p.want)
 				p = pair{&x, want}
 				pairs = append(pairs, p)
 			}

@@ -78,7 +78,7 @@ func TestRangeOptions(t *testing.T) {
 // Pairs with equal sort targets stay in key order.
 func TestSortIsStable(t *testing.T) {
 	s := New()
-	for _, key := range strings.Fields("b d a c e") {
+	for key := range strings.FieldsSeq("b d a c e") {
 		mustApply(t, s, put(key, "same"))
 	}
 	for _, order := range []kv.SortOrder{kv.SortNone, kv.SortAscend, kv.SortDescend} {
@@ -124,7 +124,7 @@ func TestPutOptions(t *testing.T) {
 		if !errors.Is(err, step.err) {
 			t.Errorf("%v: %v, want %v", step.r, err, step.err)
 		}
-		if err == nil && !reflect.DeepEqual(response, kv.Response(kv.PutResponse{Header: kv.Header{Revision: s.Revision()}, PrevKV: before})) {
+		if err == nil && !reflect.DeepEqual(response, kv.Response(kv.PutResponse{Revision: s.Revision(), PrevKV: before})) {
 			t.Errorf("%v: %v, was %v", step.r, response, before)
 		}
 

@@ -81,7 +81,7 @@ func (s *Store) read(r kv.RangeRequest, currentRev kv.Revision) kv.RangeResponse
 	if r.Revision > 0 {
 		at = r.Revision
 	}
-	response := kv.RangeResponse{Header: kv.Header{Revision: currentRev}}
+	response := kv.RangeResponse{Revision: currentRev}
 	if r.CountOnly {
 		response.Count = s.index.count(r.Span, at)
 		return response

@@ -119,7 +119,7 @@ func (s *Store) ExecuteValid(r kv.Request, leases Leases, budget *Budget) (kv.Re
 		if budget.TrySpend(s.log.len()) {
 			s.Reclaim(math.MaxInt)
 		}
-		return kv.CompactResponse{Header: kv.Header{Revision: s.revision}}, nil
+		return kv.CompactResponse{Revision: s.revision}, nil
 	case kv.TxnRequest:
 		if budget != nil && kv.ReadOnly(r) && s.compareCost(x.Compare, budget) > int(*budget) {
 			return s.Clone().deferTxn(x), nil

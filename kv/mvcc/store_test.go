@@ -12,9 +12,9 @@ import (
 )
 
 func put(key, value string) kv.Request { return kv.PutRequest{Key: key, Value: value} }
-func get(key string) kv.RangeRequest   { return kv.RangeRequest{Span: kv.Span{Key: key}} }
+func get(key string) kv.RangeRequest   { return kv.RangeRequest{Key: key} }
 func del(key, end string) kv.Request {
-	return kv.DeleteRangeRequest{Span: kv.Span{Key: key, End: end}}
+	return kv.DeleteRangeRequest{Key: key, End: end}
 }
 
 func at(r kv.RangeRequest, revision kv.Revision) kv.RangeRequest {
@@ -145,29 +145,29 @@ func TestRevisionsAndVersions(t *testing.T) {
 		r    kv.Request
 		want kv.Response
 	}{
-		{get("k"), kv.RangeResponse{Header: kv.Header{Revision: 1}}},
-		{del("k", ""), kv.DeleteRangeResponse{Header: kv.Header{Revision: 1}}},
-		{put("k", "a"), kv.PutResponse{Header: kv.Header{Revision: 2}}},
-		{put("k", "b"), kv.PutResponse{Header: kv.Header{Revision: 3}}},
+		{get("k"), kv.RangeResponse{Revision: 1}},
+		{del("k", ""), kv.DeleteRangeResponse{Revision: 1}},
+		{put("k", "a"), kv.PutResponse{Revision: 2}},
+		{put("k", "b"), kv.PutResponse{Revision: 3}},
 		{get("k"), kv.RangeResponse{
-			Header: kv.Header{Revision: 3}, Count: 1,
+			Revision: 3, Count: 1,
 			KVs: []kv.KeyValue{{Key: "k", Value: "b", CreateRevision: 2, ModRevision: 3, Version: 2}},
 		}},
-		{del("a", "z"), kv.DeleteRangeResponse{Header: kv.Header{Revision: 4}, Deleted: 1}},
-		{get("k"), kv.RangeResponse{Header: kv.Header{Revision: 4}}},
-		{put("k", "c"), kv.PutResponse{Header: kv.Header{Revision: 5}}},
+		{del("a", "z"), kv.DeleteRangeResponse{Revision: 4, Deleted: 1}},
+		{get("k"), kv.RangeResponse{Revision: 4}},
+		{put("k", "c"), kv.PutResponse{Revision: 5}},
 		{get("k"), kv.RangeResponse{
-			Header: kv.Header{Revision: 5}, Count: 1,
+			Revision: 5, Count: 1,
 			KVs: []kv.KeyValue{{Key: "k", Value: "c", CreateRevision: 5, ModRevision: 5, Version: 1}},
 		}},
 		{then(get("k"), del("x", "")), kv.TxnResponse{
-			Header: kv.Header{Revision: 5}, Succeeded: true,
+			Revision: 5, Succeeded: true,
 			Responses: []kv.Response{
 				kv.RangeResponse{
-					Header: kv.Header{Revision: 5}, Count: 1,
+					Revision: 5, Count: 1,
 					KVs: []kv.KeyValue{{Key: "k", Value: "c", CreateRevision: 5, ModRevision: 5, Version: 1}},
 				},
-				kv.DeleteRangeResponse{Header: kv.Header{Revision: 5}},
+				kv.DeleteRangeResponse{Revision: 5},
 			},
 		}},
 	} {
@@ -224,9 +224,9 @@ func TestRange(t *testing.T) {
 		{get("b/"), `(none)`},
 		{get("b/2"), `(none)`},
 		{kv.RangeRequest{Span: kv.Prefix("b/")}, `b/1=v b/3=v`},
-		{kv.RangeRequest{Span: kv.Span{Key: "b", End: "\x00"}}, `b=v b/1=v b/3=v c=v`},
-		{kv.RangeRequest{Span: kv.Span{Key: "a", End: "b/1"}}, `a=v b=v`},
-		{kv.RangeRequest{Span: kv.Span{Key: "c", End: "a"}}, `(none)`},
+		{kv.RangeRequest{Key: "b", End: "\x00"}, `b=v b/1=v b/3=v c=v`},
+		{kv.RangeRequest{Key: "a", End: "b/1"}, `a=v b=v`},
+		{kv.RangeRequest{Key: "c", End: "a"}, `(none)`},
 		{all(), `a=v b=v b/1=v b/3=v c=v`},
 		{at(all(), -7), `a=v b=v b/1=v b/3=v c=v`},
 		{limit(all(), -7), `a=v b=v b/1=v b/3=v c=v`},

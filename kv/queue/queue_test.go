@@ -31,7 +31,7 @@ func TestJoined(t *testing.T) {
 		_, isNew := c.own.(kv.PutResponse)
 		w := queue.NewWaiter("q", 1)
 		existing := w.Joined(kv.TxnResponse{
-			Header: kv.Header{Revision: 9}, Succeeded: isNew, Responses: []kv.Response{c.own, c.head},
+			Revision: 9, Succeeded: isNew, Responses: []kv.Response{c.own, c.head},
 		})
 		if w.Created != c.wantCreated || w.First != c.wantFirst || w.Enqueued != 9 || (existing == nil) != isNew {
 			t.Errorf("%+v: got %+v and %v", c, w, existing)

@@ -222,7 +222,7 @@ func newScanningMember(t *testing.T) (*member, *Stream) {
 	for range many / 10 {
 		m.put("k", 1)
 	}
-	s := m.open(true, CreateRequest{Span: kv.Span{Key: "k"}, Start: 2})
+	s := m.open(true, CreateRequest{Key: "k", Start: 2})
 	if m.events[s.id] == 0 || m.hub.scan.index.len() != 1 {
 		t.Fatal("the scan is not in progress")
 	}
@@ -254,14 +254,14 @@ func TestCloneDuringScan(t *testing.T) {
 // Watchers that keep joining the scan at recent revisions don't starve one that waits for an old revision.
 func TestNewcomersDontStarveOldWatcher(t *testing.T) {
 	m, _ := newScanningMember(t)
-	old := m.open(true, CreateRequest{Span: kv.Span{Key: "k"}, Start: 2})
+	old := m.open(true, CreateRequest{Key: "k", Start: 2})
 	for i := 0; m.events[old.id] == 0; i++ {
 		if i == many/10 {
 			t.Fatal("the watcher has no events")
 		}
 		for range 4 {
 			m.put("other", 1)
-			m.open(true, CreateRequest{Span: kv.Span{Key: "quiet"}, Start: m.Revision()})
+			m.open(true, CreateRequest{Key: "quiet", Start: m.Revision()})
 		}
 		m.step(m.hub.Work)
 		m.acknowledge()
@@ -276,7 +276,7 @@ func TestLargeDelete(t *testing.T) {
 	}
 	ofRange := generate(many, func(int) *Stream { return m.open(true, CreateRequest{Span: kv.Prefix("k")}) })
 	ofKeys := m.open(true, generate(many, func(i int) CreateRequest {
-		return CreateRequest{Span: kv.Span{Key: numberedKey(i)}}
+		return CreateRequest{Key: numberedKey(i)}
 	})...)
 	m.maxStep += 2 * many / eventsPerUnit // the events of one response are selected at once
 	m.within(4*many, func() { m.apply(kv.DeleteRangeRequest{Span: kv.Prefix("k")}) })
@@ -287,11 +287,11 @@ func TestLargeDelete(t *testing.T) {
 func TestIdleAndStalledStreamsAreFree(t *testing.T) {
 	m := newMember(t, Config{Buffer: 1000})
 	for range many / 10 {
-		m.open(true, CreateRequest{Span: kv.Span{Key: "idle"}})
-		m.open(false, CreateRequest{Span: kv.Span{Key: "k"}})
+		m.open(true, CreateRequest{Key: "idle"})
+		m.open(false, CreateRequest{Key: "k"})
 	}
 
-	s := m.open(true, CreateRequest{Span: kv.Span{Key: "k"}})
+	s := m.open(true, CreateRequest{Key: "k"})
 	for range 30 {
 		m.put("k", 1)
 		m.settle()
@@ -313,7 +313,7 @@ func TestTotalBuffer(t *testing.T) {
 	m := newMember(t, Config{Buffer: total / 2, TotalBuffer: total})
 	m.maxStep += total / 2 / overhead // a stream is evicted at once
 	stalled := generate(streams, func(i int) *Stream {
-		return m.open(false, CreateRequest{Span: kv.Span{Key: "k"}, Start: kv.Revision(i % 2 * 2)})
+		return m.open(false, CreateRequest{Key: "k", Start: kv.Revision(i % 2 * 2)})
 	})
 
 	for range puts {
@@ -324,7 +324,7 @@ func TestTotalBuffer(t *testing.T) {
 		}
 	}
 
-	s := m.open(true, CreateRequest{Span: kv.Span{Key: "other"}})
+	s := m.open(true, CreateRequest{Key: "other"})
 	for range 30 {
 		m.put("other", size)
 	}
@@ -347,7 +347,7 @@ func TestTotalBuffer(t *testing.T) {
 // A revision that waits for its fan-out is not lost to a compaction, and a progress request waits for it.
 func TestBacklogSurvivesCompaction(t *testing.T) {
 	m := newMember(t, Config{})
-	streams := generate(many/10, func(int) *Stream { return m.open(true, CreateRequest{Span: kv.Span{Key: "k"}}) })
+	streams := generate(many/10, func(int) *Stream { return m.open(true, CreateRequest{Key: "k"}) })
 	last := streams[len(streams)-1]
 	const puts = 3
 	for round := 1; round <= 2; round++ { // the first request must not keep the second from waiting
@@ -373,8 +373,8 @@ func TestBacklogSurvivesCompaction(t *testing.T) {
 func TestOverloadedFanOut(t *testing.T) {
 	const puts = 300
 	m := newMember(t, Config{TotalBuffer: 1 << 18})
-	hot := generate(many/10, func(int) *Stream { return m.open(true, CreateRequest{Span: kv.Span{Key: "hot"}}) })
-	s := m.open(true, CreateRequest{Span: kv.Span{Key: "other"}})
+	hot := generate(many/10, func(int) *Stream { return m.open(true, CreateRequest{Key: "hot"}) })
+	s := m.open(true, CreateRequest{Key: "other"})
 	m.maxStep += puts / eventsPerUnit
 	for i := range puts {
 		m.acknowledge()
@@ -393,10 +393,10 @@ func TestFanOutOverloadedByFilteredWatchers(t *testing.T) {
 	const puts = 300
 	m := newMember(t, Config{TotalBuffer: 1 << 18})
 	m.open(true, generate(many/10, func(int) CreateRequest {
-		return CreateRequest{Span: kv.Span{Key: "hot"}, NoPut: true}
+		return CreateRequest{Key: "hot", NoPut: true}
 	})...)
 
-	s := m.open(true, CreateRequest{Span: kv.Span{Key: "other"}})
+	s := m.open(true, CreateRequest{Key: "other"})
 	for i := range puts {
 		m.acknowledge()
 		m.put("hot", 1)
@@ -412,7 +412,7 @@ func TestFanOutOverloadedByFilteredWatchers(t *testing.T) {
 // A snapshot that replaces the store makes the watchers lag a few at a time.
 func TestRestoreIsIncremental(t *testing.T) {
 	m := newMember(t, Config{})
-	s := m.open(true, generate(many, func(int) CreateRequest { return CreateRequest{Span: kv.Span{Key: "k"}} })...)
+	s := m.open(true, generate(many, func(int) CreateRequest { return CreateRequest{Key: "k"} })...)
 	m.within(15*many, func() {
 		if _, err := m.Apply(kv.PutRequest{Key: "k"}); err != nil {
 			t.Fatal(err)
@@ -428,14 +428,14 @@ func TestMaxWatchers(t *testing.T) {
 		keyLen  int
 		refused bool
 	}{{1, false}, {3 * spanBytesPerWeight, true}, {2 * spanBytesPerWeight, false}, {1, true}} {
-		s.Create(CreateRequest{Span: kv.Span{Key: strings.Repeat("k", c.keyLen)}})
+		s.Create(CreateRequest{Key: strings.Repeat("k", c.keyLen)})
 		if r, _ := s.Next(); (r.Reason == ErrTooManyWatchers.Error()) != c.refused {
 			t.Errorf("watcher %d: %v", i, r)
 		}
 	}
 
 	s.Cancel(0)
-	s.Create(CreateRequest{Span: kv.Span{Key: "k"}})
+	s.Create(CreateRequest{Key: "k"})
 	if got := readAll(s); len(got) != 2 || got[1].Canceled {
 		t.Errorf("after a cancellation: %v", got)
 	}
@@ -448,7 +448,7 @@ func TestReserveForSmallClients(t *testing.T) {
 	fill := func(h *Hub, client ClientID) (streams []*Stream) {
 		for {
 			s := h.OpenAs(h.lastStreamID+1, client)
-			s.Create(CreateRequest{Span: kv.Span{Key: "k"}})
+			s.Create(CreateRequest{Key: "k"})
 			if r, _ := s.Next(); r.Canceled {
 				return streams
 			}
@@ -476,7 +476,7 @@ func TestReserveForSmallClients(t *testing.T) {
 func TestNewWatcherDoesNotEndOverflow(t *testing.T) {
 	m, s := newScanningMember(t)
 	s.full = true
-	s.Create(CreateRequest{Span: kv.Span{Key: "other"}})
+	s.Create(CreateRequest{Key: "other"})
 	if !s.full {
 		t.Error("new events may take the room of the watcher that is catching up")
 	}

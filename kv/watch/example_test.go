@@ -20,7 +20,7 @@ func Example() {
 	put("green")
 
 	stream := watch.New(watch.Config{Buffer: watch.DefaultBuffer, Rules: watch.StandardRules()}, store).Open()
-	stream.Create(watch.CreateRequest{Span: kv.Span{Key: "color"}, Start: 2})
+	stream.Create(watch.CreateRequest{Key: "color", Start: 2})
 	for response, ok := stream.Next(); ok; response, ok = stream.Next() {
 		fmt.Println(response)
 	}

@@ -141,7 +141,7 @@ func TestFragments(t *testing.T) {
 func TestOneLargeEvent(t *testing.T) {
 	h, f := newHub(1000)
 	s := h.Open()
-	s.Create(CreateRequest{Span: kv.Span{Key: "k"}, Fragment: true})
+	s.Create(CreateRequest{Key: "k", Fragment: true})
 	readAll(s)
 	for range 3 {
 		h.Notify(f.apply(change{"k", strings.Repeat("v", 2*FragmentBytes)}))
@@ -189,7 +189,7 @@ func TestReadyAndClose(t *testing.T) {
 	h, f := newHub(1000)
 	a, b := h.Open(), h.Open()
 	for _, s := range []*Stream{a, b} {
-		s.Create(CreateRequest{Span: kv.Span{Key: "k"}})
+		s.Create(CreateRequest{Key: "k"})
 	}
 
 	ready := func() (ids []StreamID) {
@@ -227,7 +227,7 @@ func TestNextIgnoresBudget(t *testing.T) {
 	f := newFake()
 	h := New(Config{Budget: 1, Rules: StandardRules()}, f)
 	s := h.Open()
-	s.Create(CreateRequest{Span: kv.Span{Key: "k"}})
+	s.Create(CreateRequest{Key: "k"})
 	readAll(s)
 	for i := range 10 {
 		h.Notify(f.apply(change{"a", "v"}, change{"b", "v"}, change{"k", "v"}))

@@ -36,7 +36,7 @@ func validRecord(seed uint64) *Record {
 		var req kv.Request
 		switch choose(8) {
 		case 0:
-			req = kv.DeleteRangeRequest{Span: kv.Span{Key: key}}
+			req = kv.DeleteRangeRequest{Key: key}
 		case 1:
 			req = kv.TxnRequest{
 				Compare: []kv.Compare{{Key: key, Target: kv.TargetVersion, Operator: kv.Greater, Number: 1}},
@@ -45,7 +45,7 @@ func validRecord(seed uint64) *Record {
 		case 2: // a serializable read from a lagging member
 			m := choose(3)
 			lag[m] += kv.Revision(choose(int(s.Revision()-lag[m]) + 1))
-			get := kv.RangeRequest{Span: kv.Span{Key: key}, Serializable: true}
+			get := kv.RangeRequest{Key: key, Serializable: true}
 			past := get
 			past.Revision = lag[m]
 			if s.Apply(past) != nil {
@@ -56,7 +56,7 @@ func validRecord(seed uint64) *Record {
 			add(get, Process{uint64(m + 1), 1}, linearize.Completed, resp, nil)
 			continue
 		case 3: // a read of a past or future revision
-			get := kv.RangeRequest{Span: kv.Span{Key: key}, Revision: kv.Revision(1 + choose(int(s.Revision())+3))}
+			get := kv.RangeRequest{Key: key, Revision: kv.Revision(1 + choose(int(s.Revision())+3))}
 			if err := s.Apply(get); err != nil {
 				add(get, Process{1, 1}, linearize.Refused, nil, err)
 			} else {
@@ -88,7 +88,7 @@ func validRecord(seed uint64) *Record {
 		})
 	}
 
-	lagging := kv.RangeRequest{Span: kv.Span{Key: "a"}, Revision: s.Revision(), Serializable: true}
+	lagging := kv.RangeRequest{Key: "a", Revision: s.Revision(), Serializable: true}
 	add(lagging, Process{3, 2}, linearize.Refused, nil, kv.ErrFutureRevision)
 	add(kvtest.Put("", ""), Process{1, 1}, linearize.Refused, nil, kv.ErrEmptyKey)
 	r.addWatch(Watch{Name: "all", Span: kv.Prefix(""), From: 2, PrevKV: true, Drained: true}, choose)
@@ -183,7 +183,7 @@ var corruptions = []corruption{
 		if i < 0 {
 			return false
 		}
-		r.History[i].Response = kv.RangeResponse{Header: kv.Header{Revision: 10_000}}
+		r.History[i].Response = kv.RangeResponse{Revision: 10_000}
 		return true
 	}},
 	{"a member that goes back", SerializableReads, "went back to an older revision without a restart", func(r *Record) bool {

@@ -87,7 +87,7 @@ func counterAt(header, r kv.Revision) kv.Response {
 
 // Responses are checked exactly, even if they arrive or look back thousands of entries and several compactions later.
 func TestIncrementalBeyondItsWindow(t *testing.T) {
-	stale := kv.RangeRequest{Span: kv.Span{Key: "x"}, Serializable: true}
+	stale := kv.RangeRequest{Key: "x", Serializable: true}
 	for name, test := range map[string]func(r *counterRun, mistake kv.Revision){
 		"late write": func(r *counterRun, mistake kv.Revision) {
 			done := r.write(kvtest.Put("x", "2"), true)
@@ -135,8 +135,8 @@ func TestIncrementalReplaysLogOncePerMember(t *testing.T) {
 	r := newCounterRun()
 	for now := kv.Revision(10_000); now <= last; now += 100 {
 		r.runTo(now)
-		r.call(kv.RangeRequest{Span: kv.Span{Key: "x"}, Serializable: true})(2, counterAt(now-3000, now-3000))
-		r.call(kv.RangeRequest{Span: kv.Span{Key: "x"}, Serializable: true})(3, counterAt(now-9000, now-9000))
+		r.call(kv.RangeRequest{Key: "x", Serializable: true})(2, counterAt(now-3000, now-3000))
+		r.call(kv.RangeRequest{Key: "x", Serializable: true})(3, counterAt(now-9000, now-9000))
 	}
 	if r.SuspectedViolation() != "" || r.replayed > 2*last || len(r.archive.history.events) > 3000 {
 		t.Errorf("suspicion %q, %d entries replayed, %d kept", r.SuspectedViolation(), r.replayed, len(r.archive.history.events))

@@ -334,7 +334,7 @@ func (in *etcdInput) takeRequest() (kv.Request, error) {
 // request converts r from the format of etcd's robustness reports to a kv.RangeRequest.
 func (r etcdRange) request() kv.Request {
 	return kv.RangeRequest{
-		Span: kv.Span{Key: r.Start, End: r.End}, Limit: r.Limit, KeysOnly: r.KeysOnly, Revision: r.Revision,
+		Key: r.Start, End: r.End, Limit: r.Limit, KeysOnly: r.KeysOnly, Revision: r.Revision,
 	}
 }
 
@@ -370,7 +370,7 @@ func (op etcdTxnOp) request() (r kv.Request, err error) {
 		put := take(&op.Put)
 		r = kv.PutRequest{Key: put.Key, Value: put.Value.text(), Lease: put.LeaseID}
 	case etcdDelete:
-		r = kv.DeleteRangeRequest{Span: kv.Span{Key: take(&op.Delete).Key}}
+		r = kv.DeleteRangeRequest{Key: take(&op.Delete).Key}
 	default:
 		return nil, fmt.Errorf("unknown operation %s in a transaction: use %s, %s, or %s",
 			quoteExcerpt(kind), etcdGet, etcdPut, etcdDelete)

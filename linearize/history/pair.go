@@ -149,7 +149,7 @@ func (b *fileBuilder) addCall(r *record, client string) *Entry {
 		id = len(b.clientIDs)
 		b.clientIDs[client] = id
 	}
-	e := Entry{Line: r.line, Name: client, Operation: linearize.Operation{Client: id, Outcome: linearize.Unknown}}
+	e := Entry{Line: r.line, Name: client, Client: id, Outcome: linearize.Unknown}
 
 	if r.isJSON {
 		e.Request = b.takeRequest(r)

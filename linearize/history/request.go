@@ -248,7 +248,7 @@ func (r *requestJSON) takeRequest() (kv.Request, error) {
 		}, nil
 	case r.DeleteRange != nil:
 		d := take(&r.DeleteRange)
-		return kv.DeleteRangeRequest{Span: kv.Span{Key: string(d.Key), End: string(d.End)}, PrevKV: d.PrevKV}, nil
+		return kv.DeleteRangeRequest{Key: string(d.Key), End: string(d.End), PrevKV: d.PrevKV}, nil
 	case r.Txn != nil:
 		return take(&r.Txn).request()
 	case r.Compact != nil:
@@ -278,7 +278,7 @@ func (r *rangeJSON) request() (kv.Request, error) {
 	order, err1 := parseAPIEnum("order", r.Order, sortOrders)
 	target, err2 := parseAPIEnum("sort_by", r.Target, sortTargets)
 	return kv.RangeRequest{
-		Span: kv.Span{Key: string(r.Key), End: string(r.End)}, Revision: r.Revision,
+		Key: string(r.Key), End: string(r.End), Revision: r.Revision,
 		Limit: r.Limit, Order: order, Target: target,
 		KeysOnly: r.KeysOnly, CountOnly: r.CountOnly, Serializable: r.Serializable,
 		MinModRevision: r.MinMod, MaxModRevision: r.MaxMod, MinCreateRevision: r.MinCreate,

@@ -34,7 +34,7 @@ func busyHistory(seed uint64, operations, clients, keys int) (linearize.History,
 		case n < 40:
 			r = kv.PutRequest{Key: key, Value: fmt.Sprint(len(h))}
 		case n < 45:
-			r = kv.DeleteRangeRequest{Span: kv.Span{Key: key}}
+			r = kv.DeleteRangeRequest{Key: key}
 		case n < 55:
 			var mod kv.Revision
 			if c := store.Lookup(key); c != nil {
@@ -43,10 +43,10 @@ func busyHistory(seed uint64, operations, clients, keys int) (linearize.History,
 			r = kv.TxnRequest{
 				Compare: []kv.Compare{{Key: key, Target: kv.TargetMod, Number: int64(mod)}},
 				Success: []kv.Request{kv.PutRequest{Key: key, Value: fmt.Sprint(len(h))}},
-				Failure: []kv.Request{kv.RangeRequest{Span: kv.Span{Key: key}}},
+				Failure: []kv.Request{kv.RangeRequest{Key: key}},
 			}
 		default:
-			r = kv.RangeRequest{Span: kv.Span{Key: key}}
+			r = kv.RangeRequest{Key: key}
 		}
 		inflight[client] = len(h)
 		h = append(h, linearize.Operation{Client: client, Call: now, Request: r, Outcome: linearize.Unknown})

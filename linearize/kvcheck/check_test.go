@@ -170,7 +170,7 @@ var histories = []struct {
 		history: linearize.History{
 			kvtest.Completed(1, 1, 2, kvtest.Put("x", "1"), kvtest.PutOK(2)),
 			kvtest.Completed(1, 3, 4, kvtest.Put("x", "2"), kvtest.PutOK(3)),
-			kvtest.Completed(2, 5, 6, kv.RangeRequest{Span: kv.Span{Key: "x"}, Revision: 2}, kvtest.Found(3, "x", "1", 2, 1)),
+			kvtest.Completed(2, 5, 6, kv.RangeRequest{Key: "x", Revision: 2}, kvtest.Found(3, "x", "1", 2, 1)),
 		},
 		result: linearize.Linearizable, order: []int{0, 1, 2},
 	},
@@ -179,7 +179,7 @@ var histories = []struct {
 		history: linearize.History{
 			kvtest.Completed(1, 1, 2, kvtest.Put("x", "1"), kvtest.PutOK(2)),
 			kvtest.Completed(1, 3, 4, kvtest.Put("x", "2"), kvtest.PutOK(3)),
-			kvtest.Completed(2, 5, 6, kv.RangeRequest{Span: kv.Span{Key: "x"}, Revision: 2}, kvtest.Found(3, "x", "2", 2, 2)),
+			kvtest.Completed(2, 5, 6, kv.RangeRequest{Key: "x", Revision: 2}, kvtest.Found(3, "x", "2", 2, 2)),
 		},
 		result: linearize.Violation, conflict: []int{2}, reason: "get x --rev=2",
 	},
@@ -187,7 +187,7 @@ var histories = []struct {
 		name: "a stale read that asked for one",
 		history: linearize.History{
 			kvtest.Completed(1, 1, 2, kvtest.Put("x", "1"), kvtest.PutOK(2)),
-			kvtest.Completed(2, 5, 6, kv.RangeRequest{Span: kv.Span{Key: "x"}, Serializable: true}, kvtest.NotFound(1)),
+			kvtest.Completed(2, 5, 6, kv.RangeRequest{Key: "x", Serializable: true}, kvtest.NotFound(1)),
 		},
 		result: linearize.Linearizable, order: []int{0},
 	},
@@ -249,7 +249,7 @@ func TestVerdictCounts(t *testing.T) {
 		kvtest.Unknown(2, 3, kvtest.Get("x")),
 		{Client: 3, Call: 4, Return: 5, Request: kvtest.Put("", ""), Outcome: linearize.Refused, Err: kv.ErrEmptyKey},
 		kvtest.Completed(4, 6, 7, kv.TxnRequest{
-			Success: []kv.Request{kv.RangeRequest{Span: kv.Span{Key: "x"}, Serializable: true}},
+			Success: []kv.Request{kv.RangeRequest{Key: "x", Serializable: true}},
 		},
 			kv.TxnResponse{Header: kvtest.Header(1), Succeeded: true, Responses: []kv.Response{kvtest.NotFound(1)}}),
 	}, linearize.Options{})
@@ -328,7 +328,7 @@ func TestLogIsOnlyAHint(t *testing.T) {
 	write := kvtest.Put("a", "1")
 	read := kvtest.Completed(2, 5, 6, kvtest.Get("b"), kvtest.NotFound(3))
 	refused := linearize.Operation{Client: 1, Call: 1, Return: 2, Request: write, Outcome: linearize.Refused, Err: kv.ErrNoLeader}
-	noEffect := kvtest.Unknown(3, 1, kv.DeleteRangeRequest{Span: kv.Span{Key: "c"}})
+	noEffect := kvtest.Unknown(3, 1, kv.DeleteRangeRequest{Key: "c"})
 	log := []linearize.AppliedEntry{
 		{Index: 1, Revision: 2, Op: 0, Request: write, Changed: true},
 		{Index: 2, Revision: 3, Op: 0, Request: write, Changed: true},

@@ -69,7 +69,7 @@ func comparisonParams(choose kvtest.Chooser, f kvtest.Fault) kvtest.Params {
 // The algorithms agree on small histories, with and without faults.
 func TestAlgorithmsAgree(t *testing.T) {
 	n := comparisonCount(t)
-	for f := kvtest.NoFault; f < kvtest.NumFaults; f++ {
+	for f := range kvtest.NumFaults {
 		t.Run(f.String(), func(t *testing.T) {
 			results := [3]int{}
 			for seed := range uint64(n) / uint64(kvtest.NumFaults) {

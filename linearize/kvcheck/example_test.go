@@ -10,7 +10,7 @@ import (
 
 // A client reads the old value after another client's write was acknowledged.
 func ExampleCheck() {
-	get := kv.RangeRequest{Span: kv.Span{Key: "x"}}
+	get := kv.RangeRequest{Key: "x"}
 	history := linearize.History{
 		{
 			Client: 1, Call: 1, Return: 2, Request: kv.PutRequest{Key: "x", Value: "1"},

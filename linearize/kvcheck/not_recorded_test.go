@@ -53,7 +53,7 @@ func TestNotRecordedMatchesAll(t *testing.T) {
 func TestNotRecordedHidesNothingElse(t *testing.T) {
 	shows := func(value string, mod kv.Revision) kv.RangeResponse {
 		return kv.RangeResponse{
-			Header: kv.Header{Revision: 3}, Count: linearize.NotRecorded,
+			Revision: 3, Count: linearize.NotRecorded,
 			KVs: []kv.KeyValue{
 				{Key: "x", Value: value, CreateRevision: linearize.NotRecorded, ModRevision: mod, Version: linearize.NotRecorded},
 			},

@@ -165,7 +165,7 @@ func againstBruteForce(t *rapid.T) {
 
 // Each fault causes violations in some histories but not in all. Without a fault there are none.
 func TestFaultsAreFound(t *testing.T) {
-	for f := kvtest.NoFault; f < kvtest.NumFaults; f++ {
+	for f := range kvtest.NumFaults {
 		t.Run(f.String(), func(t *testing.T) {
 			right, wrong := 0, 0
 			for seed := range depth.Seeds(1000, 3000) {

@@ -16,14 +16,14 @@ func TestSequential(t *testing.T) {
 		failure  error
 		isValid  bool
 	}{
-		{put, kv.PutResponse{Header: kv.Header{Revision: 2}}, nil, true},
-		{put, kv.PutResponse{Header: kv.Header{Revision: 3}}, nil, false},
+		{put, kv.PutResponse{Revision: 2}, nil, true},
+		{put, kv.PutResponse{Revision: 3}, nil, false},
 		{put, nil, kv.ErrEmptyKey, false},
 		{kv.PutRequest{}, nil, kv.ErrEmptyKey, true},
 		{kv.PutRequest{}, nil, kv.ErrKeyNotFound, false},
 		{kv.PutRequest{}, kv.PutResponse{}, nil, false},
-		{grant, kv.LeaseGrantResponse{Header: kv.Header{Revision: 1}, ID: 1, TTL: 5}, nil, true},
-		{grant, kv.LeaseGrantResponse{Header: kv.Header{Revision: 1}, ID: 2, TTL: 5}, nil, false},
+		{grant, kv.LeaseGrantResponse{Revision: 1, ID: 1, TTL: 5}, nil, true},
+		{grant, kv.LeaseGrantResponse{Revision: 1, ID: 2, TTL: 5}, nil, false},
 		{kv.LeaseRevokeRequest{ID: 1}, nil, kv.ErrLeaseNotFound, true},
 	} {
 		if err := kvcheck.NewSequential().Step(c.request, c.response, c.failure); (err == nil) != c.isValid {

@@ -28,7 +28,7 @@ func TestStaleReads(t *testing.T) {
 		"a put of another key":     {kvtest.Completed(1, 3, 4, kvtest.Put("y", "2"), kvtest.PutOK(3)), false},
 		"a put that is concurrent": {kvtest.Completed(1, 3, 7, kvtest.Put("x", "2"), kvtest.PutOK(3)), false},
 	} {
-		read := kv.RangeRequest{Span: kv.Span{Key: "x"}, Serializable: true}
+		read := kv.RangeRequest{Key: "x", Serializable: true}
 		h := linearize.History{
 			kvtest.Completed(1, 1, 2, kvtest.Put("x", "1"), kvtest.PutOK(2)),
 			test.write,
@@ -42,7 +42,7 @@ func TestStaleReads(t *testing.T) {
 
 func TestStaleReadsOfRanges(t *testing.T) {
 	// x and y exist at revision 3. A read of all keys with a limit of 1 returns x, and misses a put.
-	read := kv.RangeRequest{Span: kv.Span{Key: "a", End: "z"}, Limit: 1, Serializable: true}
+	read := kv.RangeRequest{Key: "a", End: "z", Limit: 1, Serializable: true}
 	response := kvtest.Found(3, "x", "1", 2, 1).(kv.RangeResponse)
 	response.Count = 2
 	response.More = true

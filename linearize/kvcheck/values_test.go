@@ -18,7 +18,7 @@ import (
 // CheckValues agrees with a brute-force search that ignores revisions.
 func TestValuesAgainstBruteForce(t *testing.T) {
 	results := [3]int{}
-	for f := kvtest.NoFault; f < kvtest.NumFaults; f++ {
+	for f := range kvtest.NumFaults {
 		for seed := range uint64(400) {
 			choose := kvtest.Seeded(seed<<8 | uint64(f))
 			h := kvtest.Generate(choose, kvtest.Params{

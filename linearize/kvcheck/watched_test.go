@@ -43,7 +43,7 @@ func TestWatchedEventsFillGaps(t *testing.T) {
 
 // A linearizable history stays linearizable when the watch events of its linearization are added.
 func TestWatchedEventsChangeNoVerdict(t *testing.T) {
-	for f := kvtest.NoFault; f < kvtest.NumFaults; f++ {
+	for f := range kvtest.NumFaults {
 		for seed := range uint64(300) {
 			choose := kvtest.Seeded(seed<<8 | uint64(f))
 			h := kvtest.Generate(choose, kvtest.Params{

@@ -57,7 +57,7 @@ func referenceEvents(entries []history.Entry) []porcupine.Event {
 	last := int64(1 << 40)
 	for id, e := range entries {
 		var in etcdInput
-		out := readOutput{etcdOutput: etcdOutput{unknown: e.Outcome != linearize.Completed}}
+		out := readOutput{unknown: e.Outcome != linearize.Completed}
 		number := func(v any) int64 { n, _ := v.(int64); return n }
 		switch e.F {
 		case "read":

@@ -137,7 +137,7 @@ func (s *gapSearch) charge(n int) bool {
 
 // extend returns the best ways to fill gap n after the assignments in from.
 func (s *gapSearch) extend(from layer, n int) layer {
-	f := gapFiller{gapSearch: s, gap: &s.gaps[n], later: s.gaps[n+1:], layer: layer{truncated: from.truncated}}
+	f := gapFiller{gapSearch: s, gap: &s.gaps[n], later: s.gaps[n+1:], truncated: from.truncated}
 	for _, a := range from.assignments {
 		f.fillAfter(a)
 	}

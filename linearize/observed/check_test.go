@@ -28,7 +28,7 @@ func TestStaleReadsAmongTimeouts(t *testing.T) {
 		for _, i := range v.Order[:choose(len(v.Order)+1)] {
 			store.Apply(h[i].Request) //nolint:errcheck // the order is valid
 		}
-		read := kv.RangeRequest{Span: kv.Span{Key: "a"}, Serializable: true}
+		read := kv.RangeRequest{Key: "a", Serializable: true}
 		response, _ := store.Apply(read)
 
 		want := linearize.Holds

@@ -115,7 +115,7 @@ func collectClaims(watches []history.Watch) *claims {
 
 	// A header claims that the store has reached its revision. An empty transaction says nothing more.
 	if newest != nil {
-		reached := kv.TxnResponse{Header: kv.Header{Revision: newest.Revision}, Succeeded: true}
+		reached := kv.TxnResponse{Revision: newest.Revision, Succeeded: true}
 		all.reads = append(all.reads, staleRead{kv.TxnRequest{}, reached, newest.Received})
 		all.sources = append(all.sources, source{watch: newestWatch})
 	}
@@ -149,14 +149,14 @@ func (c *claims) add(x claim, s source, received int64) {
 		return
 	}
 
-	response := kv.RangeResponse{Header: kv.Header{Revision: x.revision}}
+	response := kv.RangeResponse{Revision: x.revision}
 	if x.exists {
 		response.Count = 1
 	}
 	if x.hasPair {
 		response.KVs = []kv.KeyValue{x.pair}
 	}
-	request := kv.RangeRequest{Span: kv.Span{Key: x.pair.Key}, CountOnly: !x.hasPair}
+	request := kv.RangeRequest{Key: x.pair.Key, CountOnly: !x.hasPair}
 
 	c.indices[x] = len(c.reads)
 	c.reads = append(c.reads, staleRead{request, response, received})

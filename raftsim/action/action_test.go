@@ -15,17 +15,17 @@ func TestWhenValidates(t *testing.T) {
 	c := simtestutil.TriggerConfig()
 	deep := action.Action(action.Ring{})
 	for range action.MaxWhenDepth + 1 {
-		deep = action.When{Pattern: action.Pattern{Event: "settled"}, Action: deep}
+		deep = action.When{Event: "settled", Action: deep}
 	}
 
 	for _, test := range []struct {
 		a    action.Action
 		want string
 	}{
-		{action.When{Pattern: action.Pattern{Event: "rain"}, Action: action.Ring{}}, `unknown event "rain"`},
-		{action.When{Pattern: action.Pattern{Event: "settled", Client: "me"}, Action: action.Ring{}}, `client "me" does not exist`},
-		{action.When{Pattern: action.Pattern{Event: "settled"}}, "the action is missing"},
-		{action.When{Pattern: action.Pattern{Event: "settled"}, Action: action.Crash{Member: 9}}, "S9 does not exist"},
+		{action.When{Event: "rain", Action: action.Ring{}}, `unknown event "rain"`},
+		{action.When{Event: "settled", Client: "me", Action: action.Ring{}}, `client "me" does not exist`},
+		{action.When{Event: "settled"}, "the action is missing"},
+		{action.When{Event: "settled", Action: action.Crash{Member: 9}}, "S9 does not exist"},
 		{deep, "at most 10 events"},
 		{action.Each{}, "missing"},
 		{action.Each{Action: action.Crash{Member: 1}, Members: []action.Target{1, 9}}, "S9 does not exist"},

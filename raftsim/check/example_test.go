@@ -33,7 +33,7 @@ func Example() {
 	if _, err := w.Send("ann", action.Leader, kv.PutRequest{Key: "x", Value: "1"}); err != nil {
 		panic(err)
 	}
-	if _, err := w.Send("ann", oldLeader, kv.RangeRequest{Span: kv.Span{Key: "x"}}); err != nil {
+	if _, err := w.Send("ann", oldLeader, kv.RangeRequest{Key: "x"}); err != nil {
 		panic(err)
 	}
 

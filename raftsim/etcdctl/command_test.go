@@ -13,7 +13,7 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/internal/simtestutil"
 )
 
-func get(key, end string) kv.RangeRequest { return kv.RangeRequest{Span: kv.Span{Key: key, End: end}} }
+func get(key, end string) kv.RangeRequest { return kv.RangeRequest{Key: key, End: end} }
 
 func TestParseRequest(t *testing.T) {
 	tests := []struct {
@@ -34,21 +34,21 @@ func TestParseRequest(t *testing.T) {
 		{`get '' --prefix`, get("\x00", "\x00")},
 		{`get m --from-key`, get("m", "\x00")},
 		{`get "" --from-key`, get("\x00", "\x00")},
-		{`get a --rev 7 --limit=3 --consistency s`, kv.RangeRequest{Span: kv.Span{Key: "a"}, Revision: 7, Limit: 3, Serializable: true}},
+		{`get a --rev 7 --limit=3 --consistency s`, kv.RangeRequest{Key: "a", Revision: 7, Limit: 3, Serializable: true}},
 		{`get a --consistency=l`, get("a", "")},
-		{`del a`, kv.DeleteRangeRequest{Span: kv.Span{Key: "a"}}},
-		{`del a --prefix`, kv.DeleteRangeRequest{Span: kv.Span{Key: "a", End: "b"}}},
+		{`del a`, kv.DeleteRangeRequest{Key: "a"}},
+		{`del a --prefix`, kv.DeleteRangeRequest{Key: "a", End: "b"}},
 		{`put a 1 --lease=1f --prev-kv`, kv.PutRequest{Key: "a", Value: "1", Lease: 31, PrevKV: true}},
 		{`put a --ignore-value --ignore-lease`, kv.PutRequest{Key: "a", IgnoreValue: true, IgnoreLease: true}},
 		{
 			`get a --order=descend --sort-by MODIFY --keys-only --min-mod-rev=1 --max-mod-rev=2 --min-create-rev=3 --max-create-rev=4`,
 			kv.RangeRequest{
-				Span: kv.Span{Key: "a"}, Order: kv.SortDescend, Target: kv.SortByMod, KeysOnly: true,
+				Key: "a", Order: kv.SortDescend, Target: kv.SortByMod, KeysOnly: true,
 				MinModRevision: 1, MaxModRevision: 2, MinCreateRevision: 3, MaxCreateRevision: 4,
 			},
 		},
-		{`get a --count-only`, kv.RangeRequest{Span: kv.Span{Key: "a"}, CountOnly: true}},
-		{`del a --prev-kv`, kv.DeleteRangeRequest{Span: kv.Span{Key: "a"}, PrevKV: true}},
+		{`get a --count-only`, kv.RangeRequest{Key: "a", CountOnly: true}},
+		{`del a --prev-kv`, kv.DeleteRangeRequest{Key: "a", PrevKV: true}},
 		{`compaction 7`, kv.CompactRequest{Revision: 7}},
 		{`compact 7`, kv.CompactRequest{Revision: 7}},
 		{`lease grant 60`, kv.LeaseGrantRequest{TTL: 60}},
@@ -96,7 +96,7 @@ func TestParseWatchAndFollowUp(t *testing.T) {
 	same := kv.TxnRequest{
 		Compare: []kv.Compare{{Key: "/counter", Target: kv.TargetValue, Value: "5"}, {Key: "/new", Target: kv.TargetCreate}},
 		Success: []kv.Request{
-			kv.PutRequest{Key: "/counter", Value: "6"}, kv.DeleteRangeRequest{Span: kv.Span{Key: "/old"}}, kv.PutRequest{Key: "/new", Value: "a,b"},
+			kv.PutRequest{Key: "/counter", Value: "6"}, kv.DeleteRangeRequest{Key: "/old"}, kv.PutRequest{Key: "/new", Value: "a,b"},
 		},
 	}
 
@@ -121,7 +121,7 @@ func TestParseWatchAndFollowUp(t *testing.T) {
 			Then:    kv.CompactRequest{Revision: 7},
 		}},
 		{`watch a --prefix --rev=3 --prev-kv`, etcdctl.Command{Watch: &action.Watch{Span: kv.Prefix("a"), Start: 3, PrevKV: true}}},
-		{`watch a --require-leader`, etcdctl.Command{Watch: &action.Watch{Span: kv.Span{Key: "a"}, RequireLeader: true}}},
+		{`watch a --require-leader`, etcdctl.Command{Watch: &action.Watch{Key: "a", RequireLeader: true}}},
 	}
 
 	for _, test := range tests {

@@ -123,13 +123,11 @@ func (l *Log) appendApplied(a *replica.AppliedEntry, op int, now unit.Time) {
 	}
 
 	x := appliedEntry{
-		AppliedEntry: linearize.AppliedEntry{
-			Index:    uint64(a.Position.Index),
-			Revision: a.Revision,
-			Op:       op,
-			Request:  a.Request,
-			Changed:  a.Revision != before,
-		},
+		Index:       uint64(a.Position.Index),
+		Revision:    a.Revision,
+		Op:          op,
+		Request:     a.Request,
+		Changed:     a.Revision != before,
 		logicalTime: l.logicalTime,
 	}
 	if l.isRequestOf(op, a.Request) {

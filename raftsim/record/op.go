@@ -68,8 +68,8 @@ func (l *Log) Op(i int) Op { return l.ops.At(i) }
 // history index. Its outcome is unknown until EndOp.
 func (l *Log) BeginOp(client int, name string, request kv.Request, now unit.Time) int {
 	l.ops.Append(Op{
-		Operation: linearize.Operation{Client: client, Call: l.tick(), Request: request, Outcome: linearize.Unknown},
-		Name:      name, Called: now,
+		Client: client, Call: l.tick(), Request: request, Outcome: linearize.Unknown,
+		Name: name, Called: now,
 	})
 	return l.ops.Len() - 1
 }

@@ -342,7 +342,7 @@ func TestReadIsBounded(t *testing.T) {
 	}
 }
 
-func get(key, end string) kv.RangeRequest { return kv.RangeRequest{Span: kv.Span{Key: key, End: end}} }
+func get(key, end string) kv.RangeRequest { return kv.RangeRequest{Key: key, End: end} }
 
 // The work for an offer does not grow with the schedule or the clients. Allocations stand in for time.
 func TestOffersCostLittle(t *testing.T) {

@@ -166,7 +166,7 @@ func everyAction(t *rapid.T) []action.Action {
 		action.Each{Action: action.Restart{Member: 5}, Members: []action.Target{5, 7}},
 		action.MultiPartition{Parts: [][]action.Target{{1, action.Leader}, {2}, {5, 7}}},
 		action.When{
-			Pattern: action.Pattern{Event: "op-completed", Member: 5, Client: client, Of: "put", On: "a key"}, Times: 2,
+			Event: "op-completed", Member: 5, Client: client, Of: "put", On: "a key", Times: 2,
 			Action: action.When{Pattern: action.Pattern{Event: "becomes-leader"}, Times: 1, Action: action.Crash{Member: m}},
 		},
 		action.StartWatch{Client: client, Member: m, Watch: action.Watch{Span: kv.Prefix("k"), Start: kv.Revision(fromEnd + 1), PrevKV: oneWay, RequireLeader: !oneWay}},

@@ -104,7 +104,7 @@ func (found *typographicWords) addComparison(comparison string) {
 	}
 
 	// A space after each delimiter makes the operands into words, and is harmless within their quotes.
-	for _, delimiter := range strings.Split(delimiters+",", "") {
+	for delimiter := range strings.SplitSeq(delimiters+",", "") {
 		comparison = strings.ReplaceAll(comparison, delimiter, delimiter+" ")
 	}
 	words, _, _ := syntax.Split(comparison)

@@ -60,7 +60,7 @@ func TestCheckBank(t *testing.T) {
 		{read, accounts(5, 15), ""},
 		{read, accounts(), ""},
 		{read, nil, ""},
-		{kv.RangeRequest{Span: kv.Span{Key: "b/0"}}, accounts(5), ""},
+		{kv.RangeRequest{Key: "b/0"}, accounts(5), ""},
 		{read, accounts(5, 16), "a total of 21"},
 		{read, accounts(20), "reads 1 accounts"},
 		{read, accounts(-5, 25), "not a valid balance"},

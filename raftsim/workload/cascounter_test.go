@@ -8,7 +8,7 @@ import (
 	"github.com/castaway-kv/castaway/raftsim"
 )
 
-func read(key string) kv.Request { return kv.RangeRequest{Span: kv.Span{Key: key}} }
+func read(key string) kv.Request { return kv.RangeRequest{Key: key} }
 
 func found(value string) kv.Response {
 	return kv.RangeResponse{KVs: []kv.KeyValue{{Key: "n", Value: value}}, Count: 1}

@@ -22,7 +22,7 @@ func Example() {
 		panic(err)
 	}
 	w.Run(3 * unit.Second)
-	response, err := w.CommittedStore().Range(kv.RangeRequest{Span: kv.Span{Key: "n"}})
+	response, err := w.CommittedStore().Range(kv.RangeRequest{Key: "n"})
 	if err != nil {
 		panic(err)
 	}

@@ -9,7 +9,6 @@ import (
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/machine"
-	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/record"
 	"github.com/castaway-kv/castaway/raftsim/trace"
@@ -168,7 +167,7 @@ func (s *fakeCluster) claim(i int, claim trace.Claim) {
 // late or never.
 func (s *fakeCluster) send(i int, request kv.Request) {
 	number := len(s.ops)
-	s.ops = append(s.ops, record.Op{Operation: linearize.Operation{Client: i, Request: request}, Called: s.now})
+	s.ops = append(s.ops, record.Op{Client: i, Request: request, Called: s.now})
 	there, back := s.randomDuration("there", 20), s.randomDuration("back", 20)
 	end := func(response kv.Response, err error) func() { return func() { s.end(i, number, response, err) } }
 	switch s.randomInt("fate", 20) {

@@ -40,7 +40,7 @@ func (g *Register) Next(t *raftsim.Turn) (kv.Request, bool) {
 	if t.Happens(g.Writes) {
 		return kv.PutRequest{Key: key, Value: uniqueValue(t, g.sent, g.ValueSize)}, true
 	}
-	return kv.RangeRequest{Span: kv.Span{Key: key}, Serializable: t.Happens(g.Serializable)}, true
+	return kv.RangeRequest{Key: key, Serializable: t.Happens(g.Serializable)}, true
 }
 
 // Clone implements raftsim.Workload.

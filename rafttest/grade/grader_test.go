@@ -24,7 +24,7 @@ func TestResultsEditedInExcel(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := g.record(outcome{row: row{ID: "ben", Result: resultPassed}}, "", 1); err != nil {
+	if err := g.record(outcome{ID: "ben", Result: resultPassed}, "", 1); err != nil {
 		t.Fatal(err)
 	}
 

@@ -159,7 +159,7 @@ func TestLossRecordIsLost(t *testing.T) {
 	b.sync()
 	b.reportSynced()
 	lost := raft.Position{Term: 2, Index: 9}
-	b.write(raft.Base{TermVote: raft.TermVote{Term: 2, Vote: 1}, Lost: lost, Snapshot: raft.Snapshot{Members: members}})
+	b.write(raft.Base{Term: 2, Vote: 1, Lost: lost, Snapshot: raft.Snapshot{Members: members}})
 	b.sync()
 	b.reportSynced()
 	b.write(raft.TermVote{Term: 5, Vote: 2})

@@ -15,7 +15,7 @@ import (
 func TestExtend(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var w Writer
-		base := raft.Base{TermVote: raft.TermVote{Term: 1}, Snapshot: raft.Snapshot{Members: raft.Configuration{Voters: []raft.ID{1}}}}
+		base := raft.Base{Term: 1, Snapshot: raft.Snapshot{Members: raft.Configuration{Voters: []raft.ID{1}}}}
 		write := func(log []byte) []byte {
 			for _, kind := range rapid.SliceOfN(rapid.IntRange(0, 2), 0, 6).Draw(t, "kinds") {
 				switch kind {

@@ -91,16 +91,14 @@ func decodeHeader(b []byte) header {
 	}
 
 	return header{
-		kind:   binary.LittleEndian.Uint16(b[kindOffset:]),
-		number: word(0),
-		synced: word(1),
-		memberState: memberState{
-			incarnation: raft.Incarnation(word(2)),
-			term:        raft.Term(word(3)),
-			vote:        raft.ID(word(4)),
-			last:        position(5),
-			lost:        position(7),
-		},
+		kind:        binary.LittleEndian.Uint16(b[kindOffset:]),
+		number:      word(0),
+		synced:      word(1),
+		incarnation: raft.Incarnation(word(2)),
+		term:        raft.Term(word(3)),
+		vote:        raft.ID(word(4)),
+		last:        position(5),
+		lost:        position(7),
 		previousCRC: binary.LittleEndian.Uint32(b[previousOffset:]),
 	}
 }

@@ -214,7 +214,7 @@ func BenchmarkEncode(b *testing.B) {
 
 func BenchmarkRecover(b *testing.B) {
 	var w Writer
-	log := w.Append(raft.Base{TermVote: raft.TermVote{Term: 1}, Snapshot: raft.Snapshot{Members: members}}).Data
+	log := w.Append(raft.Base{Term: 1, Snapshot: raft.Snapshot{Members: members}}).Data
 	_, list := benchEntries()
 	for _, r := range list {
 		log = append(log, w.Append(r).Data...)

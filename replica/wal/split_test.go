@@ -26,7 +26,7 @@ func TestSplit(t *testing.T) {
 			return segment
 		}
 
-		first := raft.Base{TermVote: raft.TermVote{Term: 1, Vote: 1}, Snapshot: raft.Snapshot{Members: members}}
+		first := raft.Base{Term: 1, Vote: 1, Snapshot: raft.Snapshot{Members: members}}
 		before := appendEntries(w.Append(first).Data)
 		applied := rapid.IntRange(1, len(entries)).Draw(t, "applied")
 		snapshot := raft.Snapshot{Last: entries[applied-1].Position(), Members: members}

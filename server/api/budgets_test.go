@@ -201,7 +201,7 @@ func TestWatchersAreReserved(t *testing.T) {
 		// An unknown client takes all watchers up to the reserve, with keys that share their memory.
 		const keyBytes, weight = 256 * 999, 1000
 		unknown := backend.Of(f.node).Watch(f.ctx)
-		long := watch.CreateRequest{Span: kv.Span{Key: strings.Repeat("k", keyBytes)}}
+		long := watch.CreateRequest{Key: strings.Repeat("k", keyBytes)}
 		defer unknown.Close()
 		for range watch.DefaultMaxWatchers * 9 / 10 / weight {
 			unknown.Create(long)

@@ -13,7 +13,6 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/status"
-	"google.golang.org/protobuf/encoding/protojson"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/castaway-kv/castaway/server/internal/coordination"
@@ -26,8 +25,8 @@ const exchangeIDKey = "castaway-exchange"
 type jsonMarshaler struct{ runtime.Marshaler }
 
 var marshaler = jsonMarshaler{&runtime.JSONPb{
-	MarshalOptions:   protojson.MarshalOptions{UseProtoNames: true},
-	UnmarshalOptions: protojson.UnmarshalOptions{DiscardUnknown: true},
+	UseProtoNames:  true,
+	DiscardUnknown: true,
 }}
 
 // Marshal implements runtime.Marshaler. It ends a message of a stream, which the gateway wraps in a map, with its

@@ -96,7 +96,7 @@ func checkRead(ctx context.Context, b backend.Backend) error {
 
 // probeRead returns an error if b can't read. It discards the result, so anybody may cause it.
 func probeRead(ctx context.Context, b backend.Backend, serializable bool) error {
-	get := kv.RangeRequest{Span: kv.Span{Key: "health"}, Serializable: serializable}
+	get := kv.RangeRequest{Key: "health", Serializable: serializable}
 	_, err := b.Do(server.WithFullAccess(ctx), get)
 	return err
 }

@@ -45,7 +45,7 @@ func TestWatch(t *testing.T) {
 		f.apply(put("a", "1"))
 		stream := f.watch(&pb.WatchCreateRequest{Key: []byte("a"), WatchId: 7, StartRevision: 2, PrevKv: true})
 		f.expect("past event", nextEvents(stream), "7 @2 [PUT a=1 prev <nil>]")
-		f.apply(put("b", "1"), kv.DeleteRangeRequest{Span: kv.Span{Key: "a"}})
+		f.apply(put("b", "1"), kv.DeleteRangeRequest{Key: "a"})
 		f.expect("new event", nextEvents(stream), `7 @4 [DELETE a="" prev a=1]`)
 
 		progress := &pb.WatchRequest_ProgressRequest{ProgressRequest: &pb.WatchProgressRequest{}}

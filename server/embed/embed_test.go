@@ -119,7 +119,7 @@ func TestCloseEndsEverything(t *testing.T) {
 		check(t, err)
 
 		direct := backend.Of(s.Node()).Watch(t.Context())
-		direct.Create(watch.CreateRequest{Span: kv.Span{Key: "k"}})
+		direct.Create(watch.CreateRequest{Key: "k"})
 		<-direct.Responses()
 		var connections []io.ReadCloser
 		for path, body := range map[string]string{"/v3/watch": `{"create_request":{"key":"aw=="}}`, "/v2/keys/k?wait=true": ""} {

@@ -75,7 +75,7 @@ func TestEnablingAuthenticationEndsNodeWatch(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := start(t, embed.Config{Auth: cheapHashes})
 		first := func(ctx context.Context, want error) {
-			for _, err := range s.Node().Watch(ctx, watch.CreateRequest{Span: kv.Span{Key: "k"}}) {
+			for _, err := range s.Node().Watch(ctx, watch.CreateRequest{Key: "k"}) {
 				if !errors.Is(err, want) {
 					t.Errorf("got the error %v, want %v", err, want)
 				}

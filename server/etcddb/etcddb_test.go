@@ -32,7 +32,7 @@ func someState(t testing.TB, puts int) *machine.Machine {
 
 	apply(kv.LeaseGrantRequest{ID: 7, TTL: 60})
 	apply(kv.TxnRequest{Success: []kv.Request{kv.PutRequest{Key: "b", Lease: 7}, kv.PutRequest{Key: "a"}}})
-	apply(kv.DeleteRangeRequest{Span: kv.Span{Key: "a"}})
+	apply(kv.DeleteRangeRequest{Key: "a"})
 	apply(kv.CompactRequest{Revision: 3})
 	for i := range puts {
 		apply(kv.PutRequest{Key: fmt.Sprint("key/", i), Value: strings.Repeat("v", 256)})

@@ -97,7 +97,7 @@ func TestRepeatedAbortsTakeNoSpace(t *testing.T) {
 				before, wantIndex := listFiles(), n.Status().Index
 				for range rounds {
 					if c.deletes {
-						do(t, n, kv.DeleteRangeRequest{Span: kv.Span{Key: "absent"}})
+						do(t, n, kv.DeleteRangeRequest{Key: "absent"})
 						wantIndex++
 					}
 					if err := attempt(); !errors.Is(err, kv.ErrNoSpace) {
@@ -125,7 +125,7 @@ func TestNodeRecoversFromAborts(t *testing.T) {
 	for name, makeRoom := range map[string]func(*testing.T, *Node, *crampedDisk){
 		"the disk has grown": func(_ *testing.T, _ *Node, disk *crampedDisk) { disk.room.Store(7 << 20) },
 		"the store has shrunk": func(t *testing.T, n *Node, _ *crampedDisk) {
-			do(t, n, kv.DeleteRangeRequest{Span: kv.Span{Key: "k0", End: "k2"}})
+			do(t, n, kv.DeleteRangeRequest{Key: "k0", End: "k2"})
 			do(t, n, kv.CompactRequest{Revision: n.Status().Revision})
 		},
 	} {

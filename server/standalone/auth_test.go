@@ -44,7 +44,7 @@ func TestCrashesWithAuthentication(t *testing.T) {
 		}
 
 		for key, err := range outcomes.Range {
-			found, _ := n.Do(root, kv.RangeRequest{Span: kv.Span{Key: key.(string)}})
+			found, _ := n.Do(root, kv.RangeRequest{Key: key.(string)})
 			if (found.(kv.RangeResponse).Count == 1) != (err == nil) {
 				t.Fatalf("the put of %s got the error %v, and a get finds %v", key, err, found)
 			}

@@ -65,11 +65,11 @@ func someRequest(random *rand.Rand, value string) kv.Request {
 	put := kv.PutRequest{Key: key, Value: value}
 	switch random.IntN(4) {
 	case 0:
-		return kv.RangeRequest{Span: kv.Span{Key: key}}
+		return kv.RangeRequest{Key: key}
 	case 1:
 		return kv.TxnRequest{
 			Compare: []kv.Compare{{Key: key, Target: kv.TargetVersion, Number: int64(random.IntN(3))}},
-			Success: []kv.Request{put}, Failure: []kv.Request{kv.DeleteRangeRequest{Span: kv.Span{Key: key}}},
+			Success: []kv.Request{put}, Failure: []kv.Request{kv.DeleteRangeRequest{Key: key}},
 		}
 	}
 	return put

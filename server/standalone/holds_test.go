@@ -38,7 +38,7 @@ func forEachPage(t *testing.T, n *Node, r kv.RangeRequest, visit func(key string
 
 func TestLoopsOverAllKeysFinish(t *testing.T) {
 	const keys = 200
-	remove := func(key string) []kv.Request { return []kv.Request{kv.DeleteRangeRequest{Span: kv.Span{Key: key}}} }
+	remove := func(key string) []kv.Request { return []kv.Request{kv.DeleteRangeRequest{Key: key}} }
 	write := func(values ...string) func(string) []kv.Request {
 		return func(key string) (puts []kv.Request) {
 			for _, value := range values {
@@ -104,9 +104,9 @@ func TestLoopWithoutPagesFinishes(t *testing.T) {
 		putDocuments(t, n, 200, 0)
 		list := mustDo(t, n, kv.RangeRequest{Span: kv.Prefix("doc/"), KeysOnly: true}).(kv.RangeResponse)
 		for _, found := range list.KVs {
-			mustDo(t, n, kv.RangeRequest{Span: kv.Span{Key: found.Key}, Revision: list.Revision})
-			mustDo(t, n, kv.DeleteRangeRequest{Span: kv.Span{Key: found.Key}})
-			mustDo(t, n, kv.RangeRequest{Span: kv.Span{Key: "other"}, Revision: n.Status().Revision})
+			mustDo(t, n, kv.RangeRequest{Key: found.Key, Revision: list.Revision})
+			mustDo(t, n, kv.DeleteRangeRequest{Key: found.Key})
+			mustDo(t, n, kv.RangeRequest{Key: "other", Revision: n.Status().Revision})
 			time.Sleep(time.Second)
 		}
 	})
@@ -117,7 +117,7 @@ func TestFirstPageIsHeldBesideOtherReaders(t *testing.T) {
 		n := open(t, Config{})
 		putDocuments(t, n, 200, 0)
 		visited, err := forEachPage(t, n, kv.RangeRequest{Limit: 199}, func(key string) {
-			mustDo(t, n, kv.DeleteRangeRequest{Span: kv.Span{Key: key}})
+			mustDo(t, n, kv.DeleteRangeRequest{Key: key})
 			mustDo(t, n, kv.RangeRequest{Span: kv.Prefix("doc/"), Limit: 1})
 			time.Sleep(20 * time.Millisecond)
 		})
@@ -140,7 +140,7 @@ func TestTimerLimitsReaders(t *testing.T) {
 		"read": func(t *testing.T, n *Node) {
 			go func() {
 				for err := error(nil); err == nil; time.Sleep(time.Second) {
-					_, err = n.Do(t.Context(), kv.RangeRequest{Span: kv.Span{Key: "doc"}, Revision: 2})
+					_, err = n.Do(t.Context(), kv.RangeRequest{Key: "doc", Revision: 2})
 				}
 			}()
 			t.Cleanup(func() { time.Sleep(2 * time.Second) })
@@ -254,7 +254,7 @@ func TestHoldsAreLimitedInNumber(t *testing.T) {
 		for range maxHolds {
 			put(t, n, "k", "")
 			revision := n.Status().Revision
-			mustDo(t, n, kv.RangeRequest{Span: kv.Span{Key: "k"}, Revision: revision})
+			mustDo(t, n, kv.RangeRequest{Key: "k", Revision: revision})
 			mustDo(t, n, kv.RangeRequest{Span: kv.Prefix("k"), Limit: 10, Revision: revision}) // like a last page
 		}
 		if holds := readPages(1); holds != maxHoldsForSingleReads+1 {

@@ -96,7 +96,7 @@ func checkKeys(t *testing.T, dir string, acknowledged []string) {
 	t.Helper()
 	n := open(t, Config{Dir: dir})
 	for _, key := range acknowledged {
-		resp, err := n.Do(t.Context(), kv.RangeRequest{Span: kv.Span{Key: key}})
+		resp, err := n.Do(t.Context(), kv.RangeRequest{Key: key})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -89,7 +89,7 @@ func TestLongReadBlocksNobody(t *testing.T) {
 		synctest.Wait()
 		deleted := do(t, n, kv.DeleteRangeRequest{Span: kv.Prefix("k")})
 		do(t, n, kv.CompactRequest{Revision: deleted.At()})
-		do(t, n, kv.RangeRequest{Span: kv.Span{Key: "k00000"}})
+		do(t, n, kv.RangeRequest{Key: "k00000"})
 		synctest.Wait()
 		if len(got) > 0 {
 			t.Fatal("the long read did not wait for its turn")
@@ -349,7 +349,7 @@ func TestDefragmentErasesDeletedValues(t *testing.T) {
 	n := open(t, c)
 	put(t, n, "kept", "value")
 	put(t, n, "deleted", "a secret")
-	do(t, n, kv.CompactRequest{Revision: do(t, n, kv.DeleteRangeRequest{Span: kv.Span{Key: "deleted"}}).At()})
+	do(t, n, kv.CompactRequest{Revision: do(t, n, kv.DeleteRangeRequest{Key: "deleted"}).At()})
 	for range 2 {
 		if err := n.Defragment(t.Context()); err != nil {
 			t.Fatal(err)

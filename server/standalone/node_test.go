@@ -89,7 +89,7 @@ func TestLimitsAndRestart(t *testing.T) {
 	}
 
 	for _, limits := range []Limits{
-		{Limits: kv.Limits{TxnOps: 1, RequestBytes: 100}, Quota: 1000}, {}, c.Limits,
+		{TxnOps: 1, RequestBytes: 100, Quota: 1000}, {}, c.Limits,
 	} {
 		if err := n.Close(); err != nil {
 			t.Fatal(err)
@@ -155,7 +155,7 @@ func testLease(t *testing.T) {
 	granted := resp.(kv.LeaseGrantResponse)
 	w := n.OpenStream(t.Context())
 	defer w.Close()
-	w.Create(watch.CreateRequest{Span: kv.Span{Key: "k"}, NoPut: true})
+	w.Create(watch.CreateRequest{Key: "k", NoPut: true})
 	if _, err := n.Do(t.Context(), kv.PutRequest{Key: "k", Lease: granted.ID}); err != nil {
 		t.Fatal(err)
 	}
@@ -238,7 +238,7 @@ func TestSnapshotsOnlyIfTheyFreeSpace(t *testing.T) {
 
 	n = open(t, c)
 	for _, step := range []struct{ deleted, onDisk int }{{0, 40}, {15, 40}, {25, 15}, {30, 15}, {35, 5}} {
-		do(t, n, kv.DeleteRangeRequest{Span: kv.Span{Key: "k", End: fmt.Sprintf("k%02d", step.deleted)}})
+		do(t, n, kv.DeleteRangeRequest{Key: "k", End: fmt.Sprintf("k%02d", step.deleted)})
 		put(t, n, "later", "v")
 		do(t, n, kv.CompactRequest{Revision: n.Status().Revision})
 		awaitIdle(t, n)
@@ -319,7 +319,7 @@ func TestSnapshots(t *testing.T) {
 
 // BenchmarkDo measures a request without a network and a disk.
 func BenchmarkDo(b *testing.B) {
-	for _, request := range []kv.Request{kv.PutRequest{Key: "k", Value: "v"}, kv.RangeRequest{Span: kv.Span{Key: "k"}}} {
+	for _, request := range []kv.Request{kv.PutRequest{Key: "k", Value: "v"}, kv.RangeRequest{Key: "k"}} {
 		b.Run(fmt.Sprintf("%T", request), func(b *testing.B) {
 			n := open(b, Config{})
 			for b.Loop() {

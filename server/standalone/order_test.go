@@ -98,7 +98,7 @@ func (s *countingStorage) Mark(files.Marker) error { return s.Sync() }
 func TestLaterRecordsShareASync(t *testing.T) {
 	for wasm, want := range map[bool][]int{false: {1, 2}, true: {3}} {
 		synctest.Test(t, func(t *testing.T) {
-			disk := &countingStorage{gatedStorage: gatedStorage{syncGate: make(chan struct{}, 1)}}
+			disk := &countingStorage{syncGate: make(chan struct{}, 1)}
 			n := open(t, Config{wasm: wasm, open: func(string) (storage, error) { return disk, nil }})
 			synctest.Wait()
 			disk.counts = nil

@@ -119,7 +119,7 @@ func TestRepairInvalidatesTokens(t *testing.T) {
 		}
 	}
 	get := func(n *Node, token auth.Caller) error {
-		_, err := n.Do(frontend.WithCaller(t.Context(), func() auth.Caller { return token }), kv.RangeRequest{Span: kv.Span{Key: "k"}})
+		_, err := n.Do(frontend.WithCaller(t.Context(), func() auth.Caller { return token }), kv.RangeRequest{Key: "k"})
 		return err
 	}
 

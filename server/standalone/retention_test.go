@@ -37,7 +37,7 @@ func useAndClose(t *testing.T, c Config, use func(*testing.T, *Node)) (isWhole b
 func onlyRead(t *testing.T, n *Node) {
 	t.Helper()
 	mustDo(t, n, kv.RangeRequest{Span: kv.Prefix("")})
-	mustDo(t, n, kv.TxnRequest{Success: []kv.Request{kv.RangeRequest{Span: kv.Span{Key: "doc"}}}})
+	mustDo(t, n, kv.TxnRequest{Success: []kv.Request{kv.RangeRequest{Key: "doc"}}})
 }
 
 func writeOnce(t *testing.T, n *Node) {

@@ -327,7 +327,7 @@ func TestDiskFilledByOthers(t *testing.T) {
 		do(t, n, kv.PutRequest{Key: "a", Lease: 7})
 		full.Store(true)
 		time.Sleep(10 * time.Second)
-		_, err := n.Do(t.Context(), kv.DeleteRangeRequest{Span: kv.Span{Key: "a"}})
+		_, err := n.Do(t.Context(), kv.DeleteRangeRequest{Key: "a"})
 		if !errors.Is(err, kv.ErrNoSpace) || !errors.Is(n.Defragment(t.Context()), kv.ErrNoSpace) || count(t, n, "a") != 1 {
 			t.Errorf("on the full disk: %v, %d keys", err, count(t, n, "a"))
 		}

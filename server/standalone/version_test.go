@@ -39,7 +39,7 @@ func futureExport(t *testing.T, header string) []byte {
 func writeStore(t *testing.T, dir string, snapshot []byte, entries ...raft.Entry) {
 	t.Helper()
 	checksum, _ := replica.SnapshotChecksum(bytes.NewReader(snapshot))
-	base := raft.Base{TermVote: raft.TermVote{Term: 1}, Entries: entries, Snapshot: raft.Snapshot{
+	base := raft.Base{Term: 1, Entries: entries, Snapshot: raft.Snapshot{
 		Last: raft.Position{Term: 1, Index: 1}, Members: raft.Configuration{Voters: []raft.ID{memberID}},
 		Size: uint64(len(snapshot)), Checksum: checksum,
 	}}

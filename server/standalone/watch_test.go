@@ -21,12 +21,12 @@ func TestUnreadResponsesStopRequests(t *testing.T) { synctest.Test(t, testUnread
 func testUnreadResponsesStopRequests(t *testing.T) {
 	const requests = 1000
 	for name, send := range map[string]func(frontend.WatchStream){
-		"refused":  func(w frontend.WatchStream) { w.Create(watch.CreateRequest{Span: kv.Span{Key: "b", End: "a"}}) },
-		"created":  func(w frontend.WatchStream) { w.Create(watch.CreateRequest{Span: kv.Span{Key: "a"}}) },
+		"refused":  func(w frontend.WatchStream) { w.Create(watch.CreateRequest{Key: "b", End: "a"}) },
+		"created":  func(w frontend.WatchStream) { w.Create(watch.CreateRequest{Key: "a"}) },
 		"progress": frontend.WatchStream.RequestProgress,
 	} {
 		w := open(t, Config{}).openStream(t.Context())
-		w.Create(watch.CreateRequest{Span: kv.Span{Key: "a"}})
+		w.Create(watch.CreateRequest{Key: "a"})
 		sent := make(chan struct{}, requests)
 		go func() {
 			for len(sent) < requests && w.AwaitCapacity(t.Context()) == nil {
@@ -58,7 +58,7 @@ func testCloseEndsWatches(t *testing.T) {
 	go func() {
 		var err error
 		for ; err == nil; err = congested.AwaitCapacity(t.Context()) {
-			congested.Create(watch.CreateRequest{Span: kv.Span{Key: "a"}})
+			congested.Create(watch.CreateRequest{Key: "a"})
 		}
 		result <- err
 	}()
@@ -84,7 +84,7 @@ func TestCreateAfterClose(t *testing.T) {
 	n := open(t, Config{})
 	w := n.OpenStream(t.Context())
 	w.Close()
-	w.Create(watch.CreateRequest{Span: kv.Span{Key: "a"}})
+	w.Create(watch.CreateRequest{Key: "a"})
 	n.locked(func() {
 		if n.replica.Machine().Watches().Stream(1) != nil {
 			t.Error("the replica has a stream")

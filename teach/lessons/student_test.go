@@ -51,7 +51,7 @@ func checkUnearned(t *testing.T, task *scenario.Scenario) {
 func TestSeedsDoNotSolveThemselves(t *testing.T) {
 	task := parseTask(t, "castaway 1\nrun 1s\ngoal G is leader S1 and term 1\n")
 	seeds := map[uint64]bool{}
-	for _, id := range strings.Fields("anna ben carla dora eva finn") {
+	for id := range strings.FieldsSeq("anna ben carla dora eva finn") {
 		own, err := ForStudent(task, id)
 		if err != nil {
 			t.Fatal(err)

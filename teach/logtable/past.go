@@ -146,7 +146,7 @@ func (s *search) undoTermsFrom(lastTerm int) (steps []Step, lostTerm int) {
 // But a hidden log may also be the one that holds the vanished entry, so there is a further node for each guess. Such
 // an entry matters only if all other members have particular logs, so that is tried only if exactly one log is hidden.
 func (s *search) finalNodes(lastTerm int) []*node {
-	table := node{state: state{guessed: Nobody}, leader: Nobody}
+	table := node{guessed: Nobody, leader: Nobody}
 	copy(table.logs[:], s.Logs)
 	nodes := []*node{&table}
 	if len(s.Hidden) != 1 {

@@ -170,7 +170,7 @@ func (r *Recorder) describeWin(e *trace.Event) {
 		text = "takes over"
 	}
 	r.record(sentence{
-		Note: Note{Text: text, IsDecision: r.Shows(Elections)}, subject: e.Member, tag: tag{kind: win},
+		Text: text, IsDecision: r.Shows(Elections), subject: e.Member, tag: tag{kind: win},
 		attempt: attempt{candidate: e.Member, term: e.Term}, hasTimedOut: slices.Contains(r.timedOut, e.Member),
 	})
 

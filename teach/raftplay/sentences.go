@@ -66,13 +66,13 @@ func (r *Recorder) Say(text string) { r.add("%s", text) }
 // add appends a whole sentence to this turn. It returns the sentence so that the caller can set its tag or tone. That
 // pointer is valid until the next sentence is added or withdrawn.
 func (r *Recorder) add(format string, args ...any) *sentence {
-	return r.record(sentence{Note: Note{Text: fmt.Sprintf(format, args...)}})
+	return r.record(sentence{Text: fmt.Sprintf(format, args...)})
 }
 
 // addAbout is like add for a sentence about member id, given its predicate in both forms: "stores tea", "store tea".
 // Members with the same predicate will share a sentence: "S2 and S3 store tea."
 func (r *Recorder) addAbout(id raft.ID, singular, plural string) *sentence {
-	return r.record(sentence{Note: Note{Text: singular}, subject: id, plural: plural})
+	return r.record(sentence{Text: singular, subject: id, plural: plural})
 }
 
 // record appends s, whose Beat counts from the current beat, unless this turn has already said that of its subject.

@@ -165,7 +165,7 @@ func (r *Run) recordRenewal(x *client, renewal kv.LeaseKeepAliveRequest, result 
 		return
 	}
 
-	request := &steps.Request{Origin: steps.Origin{Client: x.name}, Body: renewal}
+	request := &steps.Request{Client: x.name, Body: renewal}
 	r.record(steps.Sent{Request: request})
 	if !isSilent {
 		r.record(steps.Returned{Request: request, Response: result.response, Err: result.err})

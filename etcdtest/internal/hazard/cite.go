@@ -40,7 +40,7 @@ func (h *history) arrange(subject *client, cited []citation) (list []steps.Citat
 }
 
 func newCitation(at moment, actor, text string) citation {
-	return citation{Citation: steps.Citation{Fact: steps.FactID(at + 1), Actor: actor, Text: text}, at: at}
+	return citation{Fact: steps.FactID(at + 1), Actor: actor, Text: text, at: at}
 }
 
 func (h *history) cite(at moment, about *call, text string) citation {
@@ -220,7 +220,7 @@ func (h *history) citeWatchEnd(w *watcher) citation {
 
 // citeEnd describes the state of a client when it was last known to be alive.
 func (h *history) citeEnd(x *client, text string) citation {
-	return citation{Citation: steps.Citation{Actor: x.name, Text: text}, at: x.lastAlive()}
+	return citation{Actor: x.name, Text: text, at: x.lastAlive()}
 }
 
 func (h *history) key(x *change) string { return h.short(kv.Quote(x.key())) }

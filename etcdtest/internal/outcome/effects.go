@@ -57,7 +57,7 @@ const NeighbourKey = "\xffcastaway/neighbour"
 var PassRevision = kv.TxnRequest{
 	Compare: []kv.Compare{{Key: NeighbourKey, End: "\x00", Target: kv.TargetVersion, Operator: kv.Equal}},
 	Success: []kv.Request{
-		kv.PutRequest{Key: NeighbourKey}, kv.DeleteRangeRequest{Span: kv.Span{Key: NeighbourKey, End: "\x00"}},
+		kv.PutRequest{Key: NeighbourKey}, kv.DeleteRangeRequest{Key: NeighbourKey, End: "\x00"},
 	},
 }
 

@@ -15,17 +15,17 @@ func reportWith(text string) Report {
 		Acceptance: text, Quotes: []Quote{{text, text, text, text, text}},
 		Steps: List{
 			Fault(text),
-			{Row: figure.Row{Kind: figure.ReadRow, Client: "c1", Request: text, Response: text, ReadAt: 3}, Omitted: 2},
-			{Row: figure.Row{Kind: figure.WriteRow, Client: "c2", Status: "OK", Revision: 4, Changes: []string{text}}},
-			{Row: figure.Row{Kind: figure.WriteRow, Client: "c2"}, Source: text},
-			{Row: figure.Row{Kind: figure.PushRow, Client: "c1", Note: text}},
-			{Row: figure.Row{Kind: figure.PendingRow, Client: "c1"}},
-			{Row: figure.Row{Kind: figure.WriteRow, Client: "c1", Mismatch: &figure.Comparison{
+			{Kind: figure.ReadRow, Client: "c1", Request: text, Response: text, ReadAt: 3, Omitted: 2},
+			{Kind: figure.WriteRow, Client: "c2", Status: "OK", Revision: 4, Changes: []string{text}},
+			{Kind: figure.WriteRow, Client: "c2", Source: text},
+			{Kind: figure.PushRow, Client: "c1", Note: text},
+			{Kind: figure.PendingRow, Client: "c1"},
+			{Kind: figure.WriteRow, Client: "c1", Mismatch: &figure.Comparison{
 				Subject: text, Operator: "=", Expected: value, Actual: value,
-			}}},
-			{Row: figure.Row{Kind: figure.WriteRow, Client: "c1", Revision: 8, Mismatch: &figure.Comparison{
+			}},
+			{Kind: figure.WriteRow, Client: "c1", Revision: 8, Mismatch: &figure.Comparison{
 				Subject: text, Operator: "<", Expected: revision, Actual: revision,
-			}}},
+			}},
 		},
 	}
 }

@@ -39,7 +39,7 @@ type Step struct {
 
 // Event returns a step that is neither a request nor a response.
 func Event(title string) Step {
-	return Step{Row: figure.Row{Kind: figure.EventRow, Title: title, Tone: figure.Unknown}}
+	return Step{Kind: figure.EventRow, Title: title, Tone: figure.Unknown}
 }
 
 // Fault is like Event, for a fault or its end.

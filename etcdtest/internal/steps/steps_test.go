@@ -24,7 +24,7 @@ func TestFold(t *testing.T) {
 	} {
 		var list List
 		for title := range strings.FieldsSeq(titles) {
-			list = append(list, Step{Row: figure.Row{Title: title}, IsFault: title == "fault"})
+			list = append(list, Step{Title: title, IsFault: title == "fault"})
 		}
 
 		var got []string
@@ -45,7 +45,7 @@ func TestFoldedStepsShowTheirLastValues(t *testing.T) {
 	} {
 		var list List
 		for value := range strings.FieldsSeq(values) {
-			list = append(list, Step{Row: figure.Row{Kind: figure.EventRow, Title: "put", Request: "n " + value}})
+			list = append(list, Step{Kind: figure.EventRow, Title: "put", Request: "n " + value})
 		}
 		if got := list.Fold().Fold()[0].String(); got != want {
 			t.Errorf("%s: got %q, want %q", values, got, want)
@@ -66,7 +66,7 @@ func TestLongRun(t *testing.T) {
 	r := NewRecorder(func() time.Duration { return now })
 	put := func(source, key string) {
 		now += time.Millisecond
-		r.Begin(Origin{Client: "c1", Site: Site{Source: source}}, kv.PutRequest{Key: key}).End(nil, nil)
+		r.Begin(Origin{Client: "c1", Source: source}, kv.PutRequest{Key: key}).End(nil, nil)
 	}
 	for i := range 10_000 {
 		put("busy.go:1", strings.Map(func(digit rune) rune { return digit - '0' + 'a' }, fmt.Sprint(i)))

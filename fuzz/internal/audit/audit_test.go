@@ -94,7 +94,7 @@ func TestReplayContinuesAfterLargeValues(t *testing.T) {
 		t.Fatalf("%d requests are replayed, want %d", len(requests), puts)
 	}
 
-	read := kv.RangeRequest{Span: kv.Span{Key: "r"}}
+	read := kv.RangeRequest{Key: "r"}
 	requests = append(requests, kv.TxnRequest{Success: []kv.Request{read, read}})
 	config := machine.DefaultConfig(1)
 	if err := audit.Replay(1, requests, config); err != nil {

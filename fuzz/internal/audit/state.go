@@ -114,7 +114,7 @@ func (x *machineReplay) checkReads(s *mvcc.Store, versions []mvcc.Change) {
 	// Besides the recorded hashes, try revision 0, which means the current one, and a future revision.
 	for _, h := range append(x.hashes, revisionHash{0, s.Hash()}, revisionHash{revision: s.Revision() + 1}) {
 		hash, err := s.HashAt(h.revision)
-		_, readErr := s.Range(kv.RangeRequest{Span: kv.Span{Key: "k"}, Revision: h.revision})
+		_, readErr := s.Range(kv.RangeRequest{Key: "k", Revision: h.revision})
 		switch {
 		case h.revision > s.Revision():
 			x.wantError("a future revision", err, kv.ErrFutureRevision)

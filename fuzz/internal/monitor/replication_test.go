@@ -30,7 +30,7 @@ func TestResentChunks(t *testing.T) {
 		{9, 2000, 2000, 0, true},
 	} {
 		m := New(config, node).(*monitor)
-		m.message = &raft.InstallSnapshotReply{Offset: test.offset, ReplyHeader: raft.ReplyHeader{Sent: test.sent}}
+		m.message = &raft.InstallSnapshotReply{Offset: test.offset, Sent: test.sent}
 		chunk := &raft.InstallSnapshot{Snapshot: snapshot, Offset: test.chunk, Length: test.length}
 		m.out = &raft.Output{Sends: []raft.Send{{To: 2, Message: chunk}}}
 		f := &follower{id: 2, snapshot: snapshot, isInTransfer: true, offset: 2000, chunkSentAt: 10}

@@ -178,7 +178,7 @@ at 2s client you@S2 --user anna get a --consistency=s`
 
 	reason := run(t, lines, func(e *trace.Event) {
 		if e.Kind == trace.OpInvoked {
-			e.Request = kv.RangeRequest{Span: kv.Span{Key: "a"}}
+			e.Request = kv.RangeRequest{Key: "a"}
 		}
 	})
 	if !strings.HasPrefix(reason, "S2 allows ") {

@@ -145,7 +145,7 @@ func (m *model) allows(u user, r kv.Request) bool {
 	case kv.DeleteRangeRequest:
 		return m.covers(u, kv.WriteAccess, r.Span) && (!r.PrevKV || m.covers(u, kv.ReadAccess, r.Span))
 	case kv.PutRequest:
-		overwrite := kv.DeleteRangeRequest{Span: kv.Span{Key: r.Key}, PrevKV: r.PrevKV}
+		overwrite := kv.DeleteRangeRequest{Key: r.Key, PrevKV: r.PrevKV}
 		return m.allows(u, overwrite) && m.coversLeases(u, kv.WriteAccess, r.Lease)
 	case kv.TxnRequest:
 		ops := slices.Concat(r.Success, r.Failure)

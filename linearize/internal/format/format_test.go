@@ -11,7 +11,7 @@ func TestFormat(t *testing.T) {
 	pair := kv.KeyValue{Key: "x", Value: "1", CreateRevision: 2, ModRevision: 5, Version: 3}
 	for _, test := range []struct{ got, want string }{
 		{Response(kv.PutResponse{}), "OK"},
-		{Response(kv.PutResponse{Header: kv.Header{Revision: 2}}), "OK at revision 2"},
+		{Response(kv.PutResponse{Revision: 2}), "OK at revision 2"},
 		{KeyValue(pair), "x=1 (created at 2, modified at 5, version 3)"},
 		{Shorten(strings.Repeat("€", 40)), strings.Repeat("€", 33) + "…"},
 	} {

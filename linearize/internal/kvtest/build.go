@@ -17,7 +17,7 @@ func Get(key string) kv.Request { return kv.Get(key) }
 
 // Delete returns a request that deletes a range, or one key if end is empty.
 func Delete(key, end string) kv.Request {
-	return kv.DeleteRangeRequest{Span: kv.Span{Key: key, End: end}}
+	return kv.DeleteRangeRequest{Key: key, End: end}
 }
 
 // Txn returns a transaction without comparisons.

@@ -187,10 +187,10 @@ func RandomRequest(choose Chooser, r Params, store *naive.Store) kv.Request {
 		return Delete(key, "")
 	case 3:
 		// The range end "\x00" means that there is no upper bound.
-		return kv.RangeRequest{Span: kv.Span{Key: "a", End: "\x00"}, Limit: int64(choose(3))}
+		return kv.RangeRequest{Key: "a", End: "\x00", Limit: int64(choose(3))}
 	case 4:
 		if r.PastReads {
-			return kv.RangeRequest{Span: kv.Span{Key: key}, Revision: kv.Revision(choose(int(store.Revision()) + 1))}
+			return kv.RangeRequest{Key: key, Revision: kv.Revision(choose(int(store.Revision()) + 1))}
 		}
 	case 5, 6:
 		return kv.TxnRequest{

@@ -28,7 +28,7 @@ func randomLeaseRequest(choose Chooser, s *spec.Store) kv.Request {
 	case 5:
 		return kv.CompactRequest{Revision: s.Revision() - kv.Revision(choose(2))}
 	case 6:
-		return kv.RangeRequest{Span: kv.Span{Key: "a"}, Revision: kv.Revision(1 + choose(int(s.Revision())))}
+		return kv.RangeRequest{Key: "a", Revision: kv.Revision(1 + choose(int(s.Revision())))}
 	}
 	return kv.PutRequest{Key: string(rune('a' + choose(2))), Value: "v", Lease: kv.LeaseID(choose(3))}
 }

@@ -229,7 +229,7 @@ func falsifyAfterwards(r *record, i int) []falsification {
 		}}}
 	}
 
-	absent := kv.RangeRequest{Span: kv.Span{Key: "absent"}}
+	absent := kv.RangeRequest{Key: "absent"}
 	switch request := op.Request.(type) {
 	case kv.CompactRequest:
 		if absent.Revision = request.Revision - 1; absent.Revision > 0 {

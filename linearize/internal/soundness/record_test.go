@@ -38,7 +38,7 @@ func simulate(t *testing.T, seed uint64) *raftsim.World {
 
 	c.Clients = append(c.Clients,
 		raftsim.Client{Name: "all", Timeout: unit.Second, Watch: &action.Watch{Span: kv.Prefix("k"), PrevKV: true, Start: 1}},
-		raftsim.Client{Name: "one", Timeout: 2 * unit.Second, Watch: &action.Watch{Span: kv.Span{Key: "k0"}, Progress: true}})
+		raftsim.Client{Name: "one", Timeout: 2 * unit.Second, Watch: &action.Watch{Key: "k0", Progress: true}})
 	if seed&2 != 0 {
 		c.Schedule = []action.Scheduled{
 			{At: 700 * ms, Action: action.Crash{Member: action.Leader}}, {At: 1200 * ms, Action: action.Restart{}},

@@ -58,28 +58,28 @@ func TestApply(t *testing.T) {
 		{kvtest.Put("b", "1"), kvtest.PutOK(3)},
 		{kvtest.Put("a", "2"), kvtest.PutOK(4)},
 		{
-			kv.RangeRequest{Span: kv.Span{Key: "a", End: "c"}},
+			kv.RangeRequest{Key: "a", End: "c"},
 			kv.RangeResponse{Header: kvtest.Header(4), KVs: []kv.KeyValue{a4, b3}, Count: 2},
 		},
 		{
-			kv.RangeRequest{Span: kv.Span{Key: "a", End: "b"}},
+			kv.RangeRequest{Key: "a", End: "b"},
 			kv.RangeResponse{Header: kvtest.Header(4), KVs: []kv.KeyValue{a4}, Count: 1},
 		},
-		{kv.RangeRequest{Span: kv.Span{Key: "b", End: "a"}}, kvtest.NotFound(4)},
+		{kv.RangeRequest{Key: "b", End: "a"}, kvtest.NotFound(4)},
 		{
-			kv.RangeRequest{Span: kv.Span{Key: "a", End: "\x00"}, Limit: 1},
+			kv.RangeRequest{Key: "a", End: "\x00", Limit: 1},
 			kv.RangeResponse{Header: kvtest.Header(4), KVs: []kv.KeyValue{a4}, Count: 2, More: true},
 		},
 		{
-			kv.RangeRequest{Span: kv.Span{Key: "a", End: "\x00"}, Limit: 2},
+			kv.RangeRequest{Key: "a", End: "\x00", Limit: 2},
 			kv.RangeResponse{Header: kvtest.Header(4), KVs: []kv.KeyValue{a4, b3}, Count: 2},
 		},
-		{kv.RangeRequest{Span: kv.Span{Key: "a"}, Revision: 3}, kvtest.Found(4, "a", "1", 2, 1)},
-		{kv.RangeRequest{Span: kv.Span{Key: "a"}, Revision: 1}, kvtest.NotFound(4)},
-		{kv.RangeRequest{Span: kv.Span{Key: "b"}, Revision: -1}, kvtest.Found(4, "b", "1", 3, 1)},
+		{kv.RangeRequest{Key: "a", Revision: 3}, kvtest.Found(4, "a", "1", 2, 1)},
+		{kv.RangeRequest{Key: "a", Revision: 1}, kvtest.NotFound(4)},
+		{kv.RangeRequest{Key: "b", Revision: -1}, kvtest.Found(4, "b", "1", 3, 1)},
 		// Headers inside a transaction: the old revision, then the new one; none for an inner transaction.
 		{
-			kvtest.Txn(kvtest.Get("c"), kvtest.Put("c", "1"), kvtest.Get("c"), kvtest.Txn(kvtest.Get("c")), kv.RangeRequest{Span: kv.Span{Key: "c"}, Revision: 4}, kvtest.Delete("x", "")),
+			kvtest.Txn(kvtest.Get("c"), kvtest.Put("c", "1"), kvtest.Get("c"), kvtest.Txn(kvtest.Get("c")), kv.RangeRequest{Key: "c", Revision: 4}, kvtest.Delete("x", "")),
 			txnOK(5, kvtest.NotFound(4), kvtest.PutOK(5), kvtest.Found(5, "c", "1", 5, 1), txnOK(0, kvtest.Found(5, "c", "1", 5, 1)), kvtest.NotFound(5), kvtest.Deleted(5, 0)),
 		},
 		// Comparisons, inner ones too, look at the state before.
@@ -160,12 +160,12 @@ func TestInvalidRequests(t *testing.T) {
 		{kvtest.Delete("", "\x00"), kv.ErrEmptyKey},
 		{kv.TxnRequest{Compare: []kv.Compare{{}}}, kv.ErrEmptyKey},
 		{kv.TxnRequest{Failure: []kv.Request{kvtest.Txn(kvtest.Put("", ""))}}, kv.ErrEmptyKey},
-		{kv.RangeRequest{Span: kv.Span{Key: "x"}, Revision: 2}, kv.ErrFutureRevision},
-		{kvtest.Txn(kvtest.Put("x", "1"), kv.RangeRequest{Span: kv.Span{Key: "x"}, Revision: 2}), kv.ErrFutureRevision},
-		{kv.TxnRequest{Failure: []kv.Request{kv.RangeRequest{Span: kv.Span{Key: "x"}, Revision: 2}}}, nil},
-		{kvtest.Txn(kv.RangeRequest{Span: kv.Span{Key: "x"}, Revision: -1}), nil},
-		{kvtest.Txn(kv.RangeRequest{Span: kv.Span{Key: "x"}, Revision: -2}), kv.ErrCompacted},
-		{kv.RangeRequest{Span: kv.Span{Key: "x"}, Revision: -2}, nil},
+		{kv.RangeRequest{Key: "x", Revision: 2}, kv.ErrFutureRevision},
+		{kvtest.Txn(kvtest.Put("x", "1"), kv.RangeRequest{Key: "x", Revision: 2}), kv.ErrFutureRevision},
+		{kv.TxnRequest{Failure: []kv.Request{kv.RangeRequest{Key: "x", Revision: 2}}}, nil},
+		{kvtest.Txn(kv.RangeRequest{Key: "x", Revision: -1}), nil},
+		{kvtest.Txn(kv.RangeRequest{Key: "x", Revision: -2}), kv.ErrCompacted},
+		{kv.RangeRequest{Key: "x", Revision: -2}, nil},
 		{kvtest.Txn(nil), kv.ErrKeyNotFound},
 		{kvtest.Txn(many(128)...), nil},
 		{kvtest.Txn(many(129)...), kv.ErrTooManyOps},
@@ -259,7 +259,7 @@ func TestUndo(t *testing.T) {
 			response kv.Response
 		}
 
-		everything := kv.RangeRequest{Span: kv.Span{Key: "a", End: "\x00"}}
+		everything := kv.RangeRequest{Key: "a", End: "\x00"}
 		readAll := func() kv.Response {
 			mark := st.Mark()
 			if err := st.Apply(everything); err != nil {

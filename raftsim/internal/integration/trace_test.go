@@ -43,7 +43,7 @@ func goldenConfig() Config {
 		{At: 3 * unit.Second, Action: action.Restart{}},
 		{At: 3 * unit.Second, Action: action.Restart{}},
 		{At: 3 * unit.Second, Action: action.Restart{Member: 2}},
-		{At: 4 * unit.Second, Action: you(1, kv.RangeRequest{Span: kv.Span{Key: "k"}, Serializable: true})},
+		{At: 4 * unit.Second, Action: you(1, kv.RangeRequest{Key: "k", Serializable: true})},
 		{At: 4100 * unit.Millisecond, Action: you(1, kv.DeleteRangeRequest{Span: kv.Prefix("")})},
 	}
 	return c

@@ -28,7 +28,7 @@ import (
 func withWatchers(c Config, timeout unit.Time) Config {
 	for _, x := range []Client{
 		{Name: "all", Watch: &action.Watch{Span: kv.Prefix(""), Start: 1, RequireLeader: true}},
-		{Name: "slow", Watch: &action.Watch{Span: kv.Span{Key: "k0"}, Window: 1}, Think: unit.Range{Min: 50 * unit.Millisecond, Max: 300 * unit.Millisecond}},
+		{Name: "slow", Watch: &action.Watch{Key: "k0", Window: 1}, Think: unit.Range{Min: 50 * unit.Millisecond, Max: 300 * unit.Millisecond}},
 		{Name: "prev", Watch: &action.Watch{Span: kv.Prefix("k"), Start: 1, PrevKV: true, Progress: true}},
 	} {
 		x.Timeout = timeout

@@ -368,7 +368,7 @@ func TestPauseTheHolder(t *testing.T) {
 			t.Errorf("fenced %v: the second holder does not acquire the lock while the first one is paused: %+v", fenced, held)
 		}
 
-		last, _ := w.CommittedStore().Range(kv.RangeRequest{Span: kv.Span{Key: "precious"}})
+		last, _ := w.CommittedStore().Range(kv.RangeRequest{Key: "precious"})
 		staleValue := fmt.Sprintf("%d %s.1", held[0].Token, held[0].Name)
 		if over := last.KVs[0].Value == staleValue; over == fenced || (len(stale) == 1) == fenced {
 			t.Errorf("fenced %v: in the end there is %q, stale writes: %v", fenced, last.KVs[0].Value, stale)

@@ -168,7 +168,7 @@ func TestNewRejectsInvalidConfig(t *testing.T) {
 		})},
 		{"raftsim: client a: watch: the range contains no key", withClient(func(c *Client) {
 			c.Manual = false
-			c.Watch = &action.Watch{Span: kv.Span{Key: "b", End: "a"}}
+			c.Watch = &action.Watch{Key: "b", End: "a"}
 		})},
 		{"raftsim: client a: watch: window: -1 is not between 0 and 1048576", withClient(func(c *Client) {
 			c.Manual = false

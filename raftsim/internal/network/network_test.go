@@ -14,7 +14,7 @@ import (
 
 // newNetwork returns a network with a constant latency of 1 ms.
 func newNetwork(members int) Network {
-	latency := action.Latency{Range: unit.Range{Min: unit.Millisecond, Max: unit.Millisecond}}
+	latency := action.Latency{Min: unit.Millisecond, Max: unit.Millisecond}
 	n := New(random.New(random.Options{}), action.Link{Latency: latency})
 	for range members {
 		n.AddMember()
@@ -67,7 +67,7 @@ func TestEndFaultsMakesLinksReliable(t *testing.T) {
 	n.defaults.Drop, n.defaults.Duplicate = unit.Always, unit.Always
 	n.newLink = n.defaults
 
-	slow := action.Latency{Range: unit.Range{Min: unit.Second, Max: unit.Second}}
+	slow := action.Latency{Min: unit.Second, Max: unit.Second}
 	n.SetLink(0, LinkSet{A: Everyone, B: Everyone}, &action.Link{Latency: slow})
 	n.Route(0, 1, 2, m) // must not hold up the next message
 

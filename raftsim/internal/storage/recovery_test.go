@@ -33,7 +33,7 @@ func records(snapshot raft.Snapshot) (list [][]byte) {
 	}
 
 	snapshot.Members = members
-	write(w.Append(raft.Base{TermVote: raft.TermVote{Term: 1}, Snapshot: snapshot}))
+	write(w.Append(raft.Base{Term: 1, Snapshot: snapshot}))
 	write(w.AppendStart(1))
 	for i := range raft.Index(2) {
 		write(w.Append(&raft.Append{Entries: []raft.Entry{{Term: 1, Index: snapshot.Last.Index + i + 1, Data: "x"}}}))

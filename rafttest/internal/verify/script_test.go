@@ -58,7 +58,7 @@ func (s script) deliver(from, to int, r message.Message) func(message.Message) {
 
 // parseLog parses a log such as "a1 b1 c2".
 func parseLog(log string) (list []message.Entry) {
-	for _, word := range strings.Fields(log) {
+	for word := range strings.FieldsSeq(log) {
 		term, err := strconv.Atoi(word[1:])
 		if err != nil {
 			panic(err)

@@ -182,7 +182,7 @@ func TestKeysOfV3(t *testing.T) {
 		c.expect("DELETE /a/b?dir=true", "108 /a/b")
 		c.expect("DELETE /a/b?recursive=true", "delete /a/b@4[]")
 
-		c.v3(kv.DeleteRangeRequest{Span: kv.Span{Key: "/a-"}})
+		c.v3(kv.DeleteRangeRequest{Key: "/a-"})
 		c.expect("GET /a/b?wait=true&waitIndex=1", "delete /a/b@4[]")
 		c.expect("GET /?wait=true&waitIndex=1&recursive=true&stream=true",
 			"set /a=3@2\nset /a/b/c=3@2\nset /a-=3@2\ncompareAndSwap /a/b/c=2@3\ndelete /a/b@4[]\ndelete /a-@5")
@@ -307,7 +307,7 @@ func TestWatchesEndWhenAuthenticationIsEnabled(t *testing.T) {
 func TestRefusedWatch(t *testing.T) {
 	inVirtualTime(t, func(c client) {
 		w := c.backend.Watch(t.Context())
-		huge := watch.CreateRequest{Span: kv.Span{Key: strings.Repeat("k", 1<<20)}}
+		huge := watch.CreateRequest{Key: strings.Repeat("k", 1<<20)}
 		for ; len(huge.Key) > 0; w.Next() { // long keys reach the limit with few watchers
 			w.Create(huge)
 			if (<-w.Responses()).Canceled {

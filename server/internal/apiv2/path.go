@@ -80,7 +80,7 @@ func (h *Handler) readPathsAt(ctx context.Context, paths []string, rev kv.Revisi
 		if i == len(paths)-1 {
 			contents.Limit = maxKeys
 		}
-		txn.Success = append(txn.Success, kv.RangeRequest{Span: kv.Span{Key: p}, Revision: rev}, contents)
+		txn.Success = append(txn.Success, kv.RangeRequest{Key: p, Revision: rev}, contents)
 	}
 
 	resp, err := execute[kv.TxnResponse](ctx, h, txn)

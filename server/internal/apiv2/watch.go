@@ -240,7 +240,7 @@ func (h *Handler) eventsForWatcher(ctx context.Context, q *request, changes []kv
 
 	// Only a change through v2 has written actionKey in the same revision.
 	note, err := execute[kv.RangeResponse](ctx, h, kv.RangeRequest{
-		Span: kv.Span{Key: actionKey}, Revision: at, MinModRevision: at,
+		Key: actionKey, Revision: at, MinModRevision: at,
 	})
 	if err != nil {
 		return nil, err

@@ -84,7 +84,7 @@ func (h *Handler) tryWrite(ctx context.Context, q *request) (*event, error) {
 // currentIndex returns the store's revision, which v2 calls the index. It performs a read, because Backend.Status may
 // be stale.
 func (h *Handler) currentIndex(ctx context.Context) (kv.Revision, error) {
-	resp, err := execute[kv.RangeResponse](ctx, h, kv.RangeRequest{Span: kv.Span{Key: actionKey}, CountOnly: true})
+	resp, err := execute[kv.RangeResponse](ctx, h, kv.RangeRequest{Key: actionKey, CountOnly: true})
 	return resp.Revision, err
 }
 

@@ -93,7 +93,7 @@ func Marshal(m proto.Message) []byte {
 // PermissionFromWire converts a permission from etcd's form. An unknown type of access stays unknown.
 func PermissionFromWire(p *authpb.Permission) kv.Permission {
 	access := kv.Access(min(uint32(p.PermType), math.MaxUint8)) // a negative type becomes a large one
-	return kv.Permission{Access: access, Span: kv.Span{Key: string(p.Key), End: string(p.RangeEnd)}}
+	return kv.Permission{Access: access, Key: string(p.Key), End: string(p.RangeEnd)}
 }
 
 // PermissionsToWire converts permissions to etcd's form.

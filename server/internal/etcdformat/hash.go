@@ -18,7 +18,7 @@ func Hash(store *mvcc.Store, at kv.Revision) (uint32, error) {
 	// Of the puts up to the compacted revision, etcd hashes only those still visible at the hashed revision. If the
 	// store has no live key at that revision, etcd hashes all of these puts.
 	counts := func(c *mvcc.Change) bool {
-		found, _ := store.Range(kv.RangeRequest{Span: kv.Span{Key: c.Key}, Revision: at}) // the revision can be read
+		found, _ := store.Range(kv.RangeRequest{Key: c.Key, Revision: at}) // the revision can be read
 		isVisible := len(found.KVs) > 0 && found.KVs[0].ModRevision == c.ModRevision
 		return !c.Deletion() && (all.Count == 0 || isVisible)
 	}

@@ -62,7 +62,7 @@ func (s *Step) deliver(client int, events []kv.Event) {
 	c := &s.After.Clients[client]
 	last := events[len(events)-1].KV
 	op := &s.After.Task.Clients[client].Program[c.watch.statement].success[0]
-	op.assign(c, kv.RangeResponse{Header: kv.Header{Revision: last.ModRevision}, KVs: []kv.KeyValue{last}})
+	op.assign(c, kv.RangeResponse{Revision: last.ModRevision, KVs: []kv.KeyValue{last}})
 }
 
 // events returns what a new watch receives at once. Watches are resumable, so opening one for each step gives the same

@@ -203,7 +203,7 @@ func checkFigure(t failer, n *testNode, f Figures) {
 				}
 			}
 
-			read, _ := n.Store().Range(kv.RangeRequest{Span: kv.Span{Key: row.Key}, Revision: kv.Revision(at)})
+			read, _ := n.Store().Range(kv.RangeRequest{Key: row.Key, Revision: kv.Revision(at)})
 			if len(read.KVs) > 0 {
 				want = newVersion(kv.Event{KV: read.KVs[0]})
 			}

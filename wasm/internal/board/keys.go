@@ -111,7 +111,7 @@ func (b *Board) completeRow(ctx context.Context, key string, base kv.Revision, c
 	if len(changes) > 0 && changes[0].KV.ModRevision == base {
 		return changes, nil
 	}
-	old, err := call[kv.RangeResponse](ctx, b.node, kv.RangeRequest{Span: kv.Span{Key: key}, Revision: base})
+	old, err := call[kv.RangeResponse](ctx, b.node, kv.RangeRequest{Key: key, Revision: base})
 	if err != nil || len(old.KVs) == 0 {
 		return changes, err
 	}

@@ -18,8 +18,8 @@ func populate(v reflect.Value, depth int) (hasNil bool) {
 		v.Set(reflect.New(v.Type().Elem()))
 		return populate(v.Elem(), depth)
 	case reflect.Struct:
-		for i := range v.NumField() {
-			hasNil = populate(v.Field(i), depth) || hasNil
+		for _, field := range v.Fields() {
+			hasNil = populate(field, depth) || hasNil
 		}
 	case reflect.Slice:
 		if depth == 0 {

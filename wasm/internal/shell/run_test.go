@@ -36,7 +36,7 @@ func TestJoinRoundTrip(t *testing.T) {
 // The help text names every built-in filter and tool.
 func TestHelpIsComplete(t *testing.T) {
 	var text strings.Builder
-	help(t.Context(), &Process{runner: &runner{streams: streams{stdout: &text}}})
+	help(t.Context(), &Process{runner: &runner{stdout: &text}})
 	unlisted := strings.Fields("true false : [ clear help break continue exit unalias unset sudo bash egrep")
 	words := strings.FieldsFunc(text.String(), func(r rune) bool { return strings.ContainsRune(" ,\n", r) })
 	for name := range builtins {

@@ -48,7 +48,7 @@ func (s *scriptedNode) reply(r nodewire.Reply) { s.Receive(s.lastID, nodewire.Ap
 func TestResetRepeatsOnlyReads(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newScriptedNode(t)
-		get := kv.RangeRequest{Span: kv.Span{Key: "a"}}
+		get := kv.RangeRequest{Key: "a"}
 		put := kv.PutRequest{Key: "a"}
 		go func() {
 			if r, err := n.Do(t.Context(), get); err != nil || r.At() != 7 {
@@ -86,7 +86,7 @@ func TestWatchResumesWithoutGap(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			n := newScriptedNode(t)
 			from := func(start kv.Revision) watch.CreateRequest {
-				return watch.CreateRequest{Span: kv.Span{Key: "a"}, Start: start}
+				return watch.CreateRequest{Key: "a", Start: start}
 			}
 
 			ctx, cancel := context.WithCancel(t.Context())

@@ -260,17 +260,17 @@ socket-options: {reuse-address: true, reuse-port: true}
 // The server starts with a file that has every key of etcd's sample files since 3.4, in the same forms.
 func TestServeSampleFile(t *testing.T) {
 	var text strings.Builder
-	for _, key := range strings.Fields("cors data-dir discovery discovery-proxy discovery-srv initial-cluster wal-dir") {
+	for key := range strings.FieldsSeq("cors data-dir discovery discovery-proxy discovery-srv initial-cluster wal-dir") {
 		text.WriteString(key + ":\n")
 	}
 
-	for _, key := range strings.Fields(`election-timeout heartbeat-interval max-snapshots max-wals proxy-dial-timeout
+	for key := range strings.FieldsSeq(`election-timeout heartbeat-interval max-snapshots max-wals proxy-dial-timeout
 		proxy-failure-wait proxy-read-timeout proxy-refresh-interval proxy-write-timeout self-signed-cert-validity
 		snapshot-count`) {
 		text.WriteString(key + ": 50\n")
 	}
 
-	for _, key := range strings.Fields(`advertise-client-urls initial-advertise-peer-urls listen-client-urls
+	for key := range strings.FieldsSeq(`advertise-client-urls initial-advertise-peer-urls listen-client-urls
 		listen-peer-urls`) {
 		text.WriteString(key + ": http://localhost:0\n")
 	}
