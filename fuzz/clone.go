@@ -93,7 +93,7 @@ func disturb(w *raftsim.World, rng mix.Source) {
 	inFlight := w.Inspector().InFlight()
 	for _, m := range inFlight[:min(len(inFlight), maxHeadStart)] { // a congested link can hold thousands
 		if m.Message != nil && rng("message", 4) == 0 {
-			schedule(action.MessageFault{Fault: mix.Pick(rng, "fault", action.Drop, action.Deliver), Message: m.Name})
+			schedule(action.MessageFault{Fault: rng.Pick("fault", action.Drop, action.Deliver), Message: m.Name})
 		}
 	}
 
@@ -107,7 +107,7 @@ func disturb(w *raftsim.World, rng mix.Source) {
 
 // randomAction returns a request of client to a random member, or a fault of that member.
 func randomAction(w *raftsim.World, client string, rng mix.Source) action.Action {
-	member := action.Target(mix.Pick(rng, "member", w.MemberIDs()...))
+	member := action.Target(rng.Pick("member", w.MemberIDs()...))
 	switch rng("action", 12) {
 	case 0:
 		return action.Timeout{Member: member}
@@ -118,7 +118,7 @@ func randomAction(w *raftsim.World, client string, rng mix.Source) action.Action
 	case 3:
 		return action.StartWatch{Client: client, Member: member, Watch: action.Watch{Span: kv.Prefix(""), Start: 1}}
 	case 4:
-		return action.Disconnect{Client: mix.Pick(rng, "client", w.Config().Clients...).Name}
+		return action.Disconnect{Client: rng.Pick("client", w.Config().Clients...).Name}
 	default:
 		return action.Invoke{Client: client, Member: member, Request: randomRequest(w, rng)}
 	}
@@ -130,7 +130,7 @@ func randomRequest(w *raftsim.World, rng mix.Source) kv.Request {
 		return w.Record().Op(n - 1 - rng("age", min(n, 16))).Request
 	}
 
-	return mix.Pick[kv.Request](rng, "request",
+	return rng.Pick[kv.Request]("request",
 		kv.PutRequest{Key: fmt.Sprint("k", rng("key", 10)), Value: "disturbed"},
 		kv.DeleteRangeRequest{Span: kv.Prefix("")},
 		kv.CompactRequest{Revision: w.CommittedStore().Revision()},

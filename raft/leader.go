@@ -100,7 +100,7 @@ func (n *Node) tickLeader() {
 
 // checkQuorum steps down if no majority has replied for an election timeout (thesis §6.2).
 func (n *Node) checkQuorum() {
-	heard := quorumValue(n, n.now, func(p *progress) time.Duration { return p.lastContact })
+	heard := n.quorumValue(n.now, func(p *progress) time.Duration { return p.lastContact })
 	if n.config.Options.CheckQuorum && n.now >= heard+n.config.MinElectionTimeout {
 		n.becomeFollower(n.term, 0)
 	}

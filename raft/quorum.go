@@ -4,16 +4,16 @@ import "slices"
 
 // quorumValue returns the highest value, such as a match index, that a majority of the voters has reached. own is the
 // leader's value, and valueOf returns a follower's. A joint configuration needs both majorities (§6).
-func quorumValue[T ~int64 | ~uint64](n *Node, own T, valueOf func(*progress) T) T {
-	value := majorityValue(n, n.members.Voters, own, valueOf)
+func (n *Node) quorumValue[T ~int64 | ~uint64](own T, valueOf func(*progress) T) T {
+	value := n.majorityValue(n.members.Voters, own, valueOf)
 	if n.members.Joint() {
-		value = min(value, majorityValue(n, n.members.Outgoing, own, valueOf))
+		value = min(value, n.majorityValue(n.members.Outgoing, own, valueOf))
 	}
 	return value
 }
 
 // majorityValue is quorumValue for one list of voters.
-func majorityValue[T ~int64 | ~uint64](n *Node, voters []ID, own T, valueOf func(*progress) T) T {
+func (n *Node) majorityValue[T ~int64 | ~uint64](voters []ID, own T, valueOf func(*progress) T) T {
 	var space [8]T // keeps the values of a usual cluster on the stack
 	values := space[:0]
 	if containsID(voters, n.config.ID) {
@@ -57,7 +57,7 @@ func (n *Node) isMajority(list, voters []ID) bool {
 // majority has, if its entry is from the current term (§5.3, §5.4.2).
 func (n *Node) advanceCommit() {
 	own := n.config.Rules.LeaderMatch(n.log.durable, n.log.last.Index) // only its durable entries count
-	index := n.config.Rules.Replicated(quorumValue(n, own, func(p *progress) Index { return p.match }), own)
+	index := n.config.Rules.Replicated(n.quorumValue(own, func(p *progress) Index { return p.match }), own)
 	if index <= n.commit {
 		return
 	}

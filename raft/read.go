@@ -144,7 +144,7 @@ func (n *Node) holdsLease() bool {
 		return false
 	}
 
-	sent := quorumValue(n, n.now, func(p *progress) time.Duration { return p.ackedSendTime })
+	sent := n.quorumValue(n.now, func(p *progress) time.Duration { return p.ackedSendTime })
 	if sent == 0 {
 		return false // no majority has acknowledged a message of this term, and votes grant no lease
 	}
@@ -201,7 +201,7 @@ const maxUnackedRounds = 32
 
 // releaseReads completes the queued reads whose heartbeat round a quorum has acknowledged.
 func (n *Node) releaseReads() {
-	confirmed := quorumValue(n, n.lead.round, func(p *progress) uint64 { return p.ackedRound })
+	confirmed := n.quorumValue(n.lead.round, func(p *progress) uint64 { return p.ackedRound })
 	k := 0
 	for ; k < len(n.reads.queue); k++ {
 		r := n.reads.queue[k]

@@ -122,6 +122,5 @@ func (c *cluster) stop() {
 	for _, m := range c.members {
 		c.crash(m)
 	}
-	time.Sleep(5 * time.Second)
-	synctest.Wait()
+	synctest.Sleep(5 * time.Second)
 }

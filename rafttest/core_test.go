@@ -33,8 +33,7 @@ func TestCoreThatIsAlwaysReady(t *testing.T) {
 		c.boot(c.members[0])
 		time.Sleep(100 * time.Millisecond)
 		c.crash(c.members[0])
-		time.Sleep(time.Second)
-		synctest.Wait()
+		synctest.Sleep(time.Second)
 		if core.ticks != 4 {
 			t.Errorf("the core got %d ticks in 100 ms, want 4", core.ticks)
 		}

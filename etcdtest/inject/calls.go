@@ -91,8 +91,8 @@ func (r *round) injectCallFaults(stream int, k callFault) {
 
 		// Sometimes let a few calls pass. A program that sleeps between bursts of calls would otherwise always be hit
 		// at the first call of a burst.
-		skip := pick(g, []int{0, 0, 0, 0, 1, 1, 2, 3, 4})
-		target := pick(g, k.targets)
+		skip := g.pick([]int{0, 0, 0, 0, 1, 1, 2, 3, 4})
+		target := g.pick(k.targets)
 		call := r.holdTarget(r.transient, target, skip, rng.Int())
 		if call == nil {
 			return
@@ -228,7 +228,7 @@ func leasedKey(request any) (key string) {
 // deleteKey deletes the leased key that the call puts, before the client gets the response. If the call puts no such
 // key, it deletes a random key with a lease.
 func (r *round) deleteKey(g *generator, call *simserver.HeldCall) (string, func()) {
-	key := cmp.Or(leasedKey(call.Content), pick(g, r.LeasedKeys()))
+	key := cmp.Or(leasedKey(call.Content), g.pick(r.LeasedKeys()))
 	if key == "" {
 		return "", nil
 	}

@@ -26,7 +26,7 @@ var transientKinds = []weightedKind{
 	{faults.Crash, 3, func(g *generator) outage { return g.lasting("crash "+g.leaderOrAny(), "restart") }},
 	{faults.Pause, 2, func(g *generator) outage { return g.lasting("pause "+g.leaderOrAny(), "resume") }},
 	{faults.SlowDisk, 1, (*generator).slowDisk},
-	{faults.Transfer, 1, func(g *generator) outage { return outage{Begin: "transfer " + pick(g, g.members)} }},
+	{faults.Transfer, 1, func(g *generator) outage { return outage{Begin: "transfer " + g.pick(g.members)} }},
 	{faults.QuorumLoss, 3, (*generator).quorumLoss},
 	{faults.Disconnect, 1, (*generator).disconnect},
 	{faults.ClientPartition, 3, (*generator).clientPartition},
@@ -90,7 +90,7 @@ func (g *generator) choose(kinds []weightedKind, allowed faults.Set) outage {
 }
 
 // pick returns a random element, or the zero value if there is none. It always takes one random number.
-func pick[T any](g *generator, list []T) (element T) {
+func (g *generator) pick[T any](list []T) (element T) {
 	n := g.Uint64()
 	if len(list) > 0 {
 		element = list[n%uint64(len(list))]
@@ -104,7 +104,7 @@ func logUniform(rng *rand.Rand, low, high time.Duration) time.Duration {
 	for {
 		// Choose one of twelve doublings, then a point within it. Try again if that is too high.
 		from := low << rng.IntN(12)
-		if d := from + time.Duration(rng.Int64N(int64(from))); d <= high {
+		if d := from + rng.N(from); d <= high {
 			return d
 		}
 	}
@@ -121,7 +121,7 @@ func (g *generator) lasting(begin, end string) outage {
 	return outage{Begin: begin, End: end, Length: g.length()}
 }
 
-func (g *generator) leaderOrAny() string { return pick(g, []string{"leader", pick(g, g.members)}) }
+func (g *generator) leaderOrAny() string { return g.pick([]string{"leader", g.pick(g.members)}) }
 
 // some returns the names of n random members.
 func (g *generator) some(n int) []string {
@@ -137,11 +137,11 @@ func (g *generator) partition() outage {
 	}
 	minority := strings.Join(g.some(max(1, g.IntN((len(g.members)+1)/2))), " ")
 	oneWay := strings.Join(g.some(2), " > ")
-	return g.lasting(pick(g, []string{"isolate leader", "isolate " + minority, "partition " + oneWay}), "heal")
+	return g.lasting(g.pick([]string{"isolate leader", "isolate " + minority, "partition " + oneWay}), "heal")
 }
 
 func (g *generator) slowDisk() outage {
-	member := pick(g, g.members)
+	member := g.pick(g.members)
 	// The disk becomes 20 to 640 times slower. A factor of 1 ends that.
 	return g.lasting(fmt.Sprintf("disk %s slow %d", member, 20<<g.IntN(6)), "disk "+member+" slow 1")
 }
@@ -162,7 +162,7 @@ func (g *generator) quorumLoss() outage {
 
 // startupOutage returns an outage of the whole cluster or of one member, which either refuses connections or is silent.
 func (g *generator) startupOutage() outage {
-	return pick(g, []outage{
+	return g.pick([]outage{
 		g.quorumLoss(), g.quorumLoss(), g.lasting("partition client all", "heal"),
 		g.lasting("crash "+g.leaderOrAny(), "restart"), g.lasting("pause "+g.leaderOrAny(), "resume"),
 	})
@@ -171,7 +171,7 @@ func (g *generator) startupOutage() outage {
 // withoutMember returns a permanent fault of a member that clients use, but don't depend on. command is a format for
 // its name.
 func (g *generator) withoutMember(command, hint string) outage {
-	member := pick(g, g.SpareMembers)
+	member := g.pick(g.SpareMembers)
 	if member == "" || len(g.members) < 3 {
 		return outage{}
 	}
@@ -179,23 +179,23 @@ func (g *generator) withoutMember(command, hint string) outage {
 }
 
 func (g *generator) deadConnection() outage {
-	if client := pick(g, g.Clients); client != "" {
+	if client := g.pick(g.Clients); client != "" {
 		return outage{Begin: "blackhole " + client, End: "disconnect " + client, Hint: keepAliveHint}
 	}
 	return outage{}
 }
 
 func (g *generator) disconnect() outage {
-	if client := pick(g, g.Clients); client != "" {
+	if client := g.pick(g.Clients); client != "" {
 		return outage{Begin: "disconnect " + client}
 	}
 	return outage{}
 }
 
 func (g *generator) clientPartition() outage {
-	command := "partition client " + cmp.Or(pick(g, g.Clients), "all")
+	command := "partition client " + cmp.Or(g.pick(g.Clients), "all")
 	if g.IntN(3) > 0 {
-		command += " " + pick(g, g.members)
+		command += " " + g.pick(g.members)
 	}
 	return g.lasting(command, "heal")
 }
@@ -213,7 +213,7 @@ func (g *generator) leaseOutage() (f outage) {
 		return f
 	}
 
-	lease := pick(g, leases)
+	lease := g.pick(leases)
 	if g.IntN(3) > 0 {
 		// The leases are sorted by their TTL.
 		lease.TTL = leases[len(leases)-1].TTL
@@ -233,12 +233,12 @@ func (g *generator) leaseOutage() (f outage) {
 
 // compaction compacts the store while a client that watches is cut off. Without such a client, the result is zero.
 func (g *generator) compaction() outage {
-	client := pick(g, g.Watchers)
+	client := g.pick(g.Watchers)
 	if client == "" {
 		return outage{}
 	}
 	// A client in another process reconnects under a new name.
-	who := pick(g, []string{client, client, "all"})
+	who := g.pick([]string{client, client, "all"})
 	return g.lasting("partition client "+who+"; disconnect "+client, "pass-revisions; compact; heal")
 }
 
@@ -246,7 +246,7 @@ func (g *generator) tokenExpiry() outage {
 	if !g.HasTokens {
 		return outage{}
 	}
-	return outage{Begin: "expire-tokens" + pick(g, []string{"", " " + pick(g, g.members)})}
+	return outage{Begin: "expire-tokens" + g.pick([]string{"", " " + g.pick(g.members)})}
 }
 
 // restore takes a backup when the outage begins, and restores it at the end. The writes in between are lost.

@@ -87,7 +87,7 @@ func (r *round) injectOutages() {
 
 		g := r.newGenerator(rng)
 		if index == replacementAt {
-			r.injectReplacement(number, g.some(pick(g, []int{1, len(g.members)})))
+			r.injectReplacement(number, g.some(g.pick([]int{1, len(g.members)})))
 			continue
 		}
 
@@ -105,7 +105,7 @@ func (r *round) injectOutages() {
 			// Once in a round, an outage may outlast a long lease, or a limited number of retries.
 			f = g.leaseOutage()
 			f.Kind = faults.LeaseOutage
-			f.Length = max(f.Length, pick(g, []time.Duration{0, 0, time.Minute}))
+			f.Length = max(f.Length, g.pick([]time.Duration{0, 0, time.Minute}))
 			r.outlast(f.Length + time.Millisecond) // a little longer, so that strikeAgain can extend the wait
 			leaseOutageFrom = never
 		}

@@ -91,7 +91,7 @@ func (r *round) suspendWriter() {
 	defer release()
 
 	g := r.newGenerator(rng)
-	holder := pick(g, g.Leases).Client
+	holder := g.pick(g.Leases).Client
 	length := g.beyondLeases() + leaseMargin
 	if slices.ContainsFunc(g.Leases, func(l simserver.Lease) bool { return l.Client == call.Client }) {
 		holder = call.Client
@@ -163,7 +163,7 @@ func (s *Session) BeforeTouch(text string) {
 	length := g.beyondLeases()
 	text = fmt.Sprintf("a goroutine is suspended for %v before it %s", length.Round(100*time.Millisecond), text)
 	var command string
-	holder := pick(g, g.Leases).Client
+	holder := g.pick(g.Leases).Client
 	if holder != "" {
 		command = fmt.Sprintf("; pause client %s %dms", holder, length.Milliseconds())
 	}

@@ -44,7 +44,7 @@ const maxCallWait, maxDelay = 20 * time.Second, 900 * time.Millisecond
 func (r *round) strikeAgain(index int, first outage) {
 	number, rng := r.newRNG(recoveryStream, index)
 	g := r.newGenerator(rng)
-	target := pick(g, recoveryTargets[first.Kind])
+	target := g.pick(recoveryTargets[first.Kind])
 	skip := 0
 	f := g.choose(secondKinds, r.config.Kinds)
 	if f.Begin == "" || (target == nil && g.IntN(4) > 0) {

@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/castaway-kv/castaway/fuzz"
-	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
@@ -208,7 +207,7 @@ func (a *adversary) pickMember(list []raft.ID) raft.ID {
 	if len(list) == 0 {
 		return 0
 	}
-	return mix.Pick(a.rng, "who", list...)
+	return a.rng.Pick("who", list...)
 }
 
 // shuffled shuffles a list in place and returns it.

@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/castaway-kv/castaway/fuzz"
-	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/raftsim"
 )
 
@@ -59,7 +58,7 @@ var attacks = []attack{
 // and sometimes random sequences. The first attack may reconfigure newCase, if not nil, to expose bugs more often.
 func attackSequences(p *Profile, rng Source, newCase *fuzz.Case) (list []sequence) {
 	for i := range 1 + rng("attacks", 2) {
-		chosen := mix.Pick(rng, "attack", attacks...)
+		chosen := rng.Pick("attack", attacks...)
 		if !slices.Contains(p.features, chosen.requires) {
 			continue
 		}

@@ -1,7 +1,6 @@
 package generate
 
 import (
-	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
@@ -9,8 +8,8 @@ import (
 // members.
 func staleReads(rng Source) []sequence {
 	return []sequence{{repeats: 3, steps: []step{
-		{when: mix.Pick(rng, "when", isElected, isElected, completesRequest), maxDelay: 100 * ms, do: together(
-			mix.Pick(rng, "partition", isolate(leader), pause(leader, longDelay), partition(leader)),
+		{when: rng.Pick("when", isElected, isElected, completesRequest), maxDelay: 100 * ms, do: together(
+			rng.Pick("partition", isolate(leader), pause(leader, longDelay), partition(leader)),
 			repeated(forceTimeout(other), 100*ms, 200*ms),
 		)},
 		{when: isElected, member: otherMember, maxDelay: 3 * ms, do: together(
@@ -29,7 +28,7 @@ func staleLeases(rng Source) []sequence {
 	return []sequence{{repeats: 3, timeout: 2 * unit.Second, steps: []step{
 		{when: isElected, maxDelay: 100 * ms, do: together(
 			writeAt(self), slowClock(self), maybe(fastClock(other)), maybe(fastClock(other)),
-			afterUpTo(50*ms, mix.Pick(rng, "partition",
+			afterUpTo(50*ms, rng.Pick("partition",
 				isolate(self),
 				isolate(self),
 				transferTo(anyOther),
@@ -52,7 +51,7 @@ func staleLeases(rng Source) []sequence {
 // sent or received, and then read from the old leader.
 func interruptedTransfers(rng Source) []sequence {
 	list := []sequence{reaction(5, step{
-		when:     mix.Pick(rng, "when", isElected, appliesEntry, sendsEntries),
+		when:     rng.Pick("when", isElected, appliesEntry, sendsEntries),
 		skip:     rng("skip", 20),
 		maxDelay: 50 * ms,
 		do:       transferTo(anyOther),
@@ -69,7 +68,7 @@ func interruptedTransfers(rng Source) []sequence {
 		}})
 	}
 	return append(list, reaction(5, step{when: sendsTimeoutNow, maxDelay: 6 * ms, do: together(
-		mix.Pick(rng, "injection",
+		rng.Pick("injection",
 			isolate(self),
 			partition(self),
 			crash(self, 20*ms),

@@ -1,7 +1,6 @@
 package generate
 
 import (
-	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/trace"
@@ -13,7 +12,7 @@ import (
 // The operations of one step only change the page cache, of which a crash keeps any part. So crashes right after steps
 // reach every state between two operations.
 func crashPoints(rng Source) []sequence {
-	begins := mix.Pick(rng, "procedure",
+	begins := rng.Pick("procedure",
 		truncatesLog(), truncatesLog(), receivesSnapshot, installsSnapshot, installsSnapshot, savesSnapshot,
 		memberStarts,
 	)
@@ -29,10 +28,10 @@ func crashPoints(rng Source) []sequence {
 func stopAfter(rng Source, begin step) []step {
 	steps := []step{begin}
 	if operations := rng("disk operations", 4); operations > 0 {
-		when := mix.Pick(rng, "operation", writesDisk, syncsDisk)
+		when := rng.Pick("operation", writesDisk, syncsDisk)
 		steps = append(steps, step{when: when, member: sameMember, skip: operations - 1})
 	}
-	steps[len(steps)-1].do = mix.Pick(rng, "stop",
+	steps[len(steps)-1].do = rng.Pick("stop",
 		crashMidWrite(self), crashMidWrite(self), crash(self, 20*ms), kill(self, 0),
 		failSync(self, 50*ms), fillDisk(self), damageDisk(self, 0),
 	)

@@ -1,7 +1,6 @@
 package generate
 
 import (
-	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
@@ -13,9 +12,9 @@ func splitVotes(rng Source) []sequence {
 		maybe(blockLink(self, anyOther, oneOrBothWays)),
 	)})}
 
-	late := mix.Pick(rng, "late", grantsVote, requestsVote, grantsVote, requestsVote, sendsEntries)
+	late := rng.Pick("late", grantsVote, requestsVote, grantsVote, requestsVote, sendsEntries)
 	return append(list, reaction(10, step{
-		when: late, skip: rng("skip", 2), do: delayMessage(mix.Pick(rng, "by", 20*ms, 60*ms, longDelay)),
+		when: late, skip: rng("skip", 2), do: delayMessage(rng.Pick("by", 20*ms, 60*ms, longDelay)),
 	}))
 }
 
@@ -36,7 +35,7 @@ func rivalCandidates(rng Source) []sequence {
 	}
 
 	// Hold some of the rival's vote requests.
-	for range mix.Pick(rng, "held", 2, 2, 2, 3) {
+	for range rng.Pick("held", 2, 2, 2, 3) {
 		steps = append(steps, step{when: requestsVote, member: sameMember, do: together(
 			holdMessage,
 			afterUpTo(20*ms, isolate(self)),
@@ -57,7 +56,7 @@ func crashesAfterAck(rng Source) []sequence {
 		grantsVote, receivesVoteRequest, learnsTerm, acceptsEntries, receivesEntries, sendsEntries,
 		writesDisk, isElected, startsElection, syncsDisk, completesRequest,
 	}
-	when := mix.Pick(rng, "ack", acks...)
+	when := rng.Pick("ack", acks...)
 	list := []sequence{reaction(1+rng("repeats", 4), step{
 		when: when, skip: rng("skip", 4), maxDelay: 2 * ms, do: crash(self, 10*ms),
 	})}
@@ -76,7 +75,7 @@ func crashesAfterAck(rng Source) []sequence {
 func deposedLeaders(rng Source) []sequence {
 	return []sequence{{repeats: 1 + rng("repeats", 3), steps: []step{
 		{when: isElected, maxDelay: 60 * ms, do: together(
-			mix.Pick(rng, "partition", isolate(self), partition(self), partitionFromSome(self)),
+			rng.Pick("partition", isolate(self), partition(self), partitionFromSome(self)),
 			writeAt(self),
 			maybe(writeAt(self)),
 			maybe(writeAt(self)),
@@ -95,7 +94,7 @@ func deposedLeaders(rng Source) []sequence {
 // leaderChurn returns fault sequences that depose each leader soon after its election, while its entries are only
 // partly replicated, and make earlier leaders campaign again.
 func leaderChurn(rng Source) []sequence {
-	depose := mix.Pick(rng, "depose",
+	depose := rng.Pick("depose",
 		together(healAll, isolate(self)),
 		together(restartAll, crashOnly(self)),
 		partition(self),
@@ -104,11 +103,11 @@ func leaderChurn(rng Source) []sequence {
 		crash(self, 20*ms),
 		together(maybe(healAll), maybe(isolate(self)), maybe(crash(self, 20*ms)), maybe(partitionFromSome(self))),
 	)
-	soon := mix.Pick(rng, "soon", 3*ms, 12*ms, 40*ms)
-	next := mix.Pick(rng, "next", previous, previous, anyOther, first)
+	soon := rng.Pick("soon", 3*ms, 12*ms, 40*ms)
+	next := rng.Pick("next", previous, previous, anyOther, first)
 
 	return []sequence{reaction(10, step{
-		when:     mix.Pick(rng, "when", isElected, isElected, isElected, acceptsEntries),
+		when:     rng.Pick("when", isElected, isElected, isElected, acceptsEntries),
 		maxDelay: soon,
 		do: together(
 			depose,
@@ -124,12 +123,12 @@ func leaderChurn(rng Source) []sequence {
 // again.
 func alternatingLeaders(rng Source) []sequence {
 	return []sequence{{repeats: 3, timeout: 700 * ms, steps: []step{
-		{when: isElected, maxDelay: mix.Pick(rng, "within", 0, ms), do: together(
+		{when: isElected, maxDelay: rng.Pick("within", 0, ms), do: together(
 			isolate(self),
 			maybe(writeAt(self)),
 			repeated(forceTimeout(other), 40*ms, 200*ms, 400*ms),
 		)},
-		{when: isElected, member: otherMember, maxDelay: mix.Pick(rng, "within", 0, ms), do: together(
+		{when: isElected, member: otherMember, maxDelay: rng.Pick("within", 0, ms), do: together(
 			healAll,
 			isolate(self),
 			crash(first, 5*ms),
@@ -154,13 +153,13 @@ func diskFaults(rng Source) []sequence {
 		together(failSync(self, 20*ms), afterUpTo(20*ms, crash(self, 5*ms))),
 	}
 	return []sequence{reaction(1+rng("repeats", 5), step{
-		when: mix.Pick(rng, "when",
+		when: rng.Pick("when",
 			syncsDisk, writesDisk, acceptsEntries, grantsVote, isElected, savesSnapshot,
 		),
 		skip:     rng("skip", 20),
 		maxDelay: 5 * ms,
 		do: together(
-			mix.Pick(rng, "injection", injections...),
+			rng.Pick("injection", injections...),
 			maybe(afterUpTo(50*ms, forceTimeout(self))),
 			maybe(afterUpTo(20*ms, isolate(leader))),
 			maybe(afterUpTo(longDelay, healAll)),
@@ -171,7 +170,7 @@ func diskFaults(rng Source) []sequence {
 // lostWrites returns fault sequences in which one follower's disk loses entries that a second follower never receives.
 // The leader is then isolated, so that these two followers hold an election.
 func lostWrites(rng Source) []sequence {
-	loss := mix.Pick(rng, "injection", failSync(self, 20*ms), loseSync(self, 20*ms))
+	loss := rng.Pick("injection", failSync(self, 20*ms), loseSync(self, 20*ms))
 	return []sequence{{repeats: 3, timeout: 300 * ms, steps: []step{
 		{when: receivesEntries, skip: rng("skip", 8), do: together(loss, blockLink(peer, other, bothWays))},
 		{when: acceptsEntries, member: sameMember, maxDelay: 10 * ms, do: together(

@@ -1,10 +1,8 @@
 package generate
 
-import "github.com/castaway-kv/castaway/internal/mix"
-
 // randomMembershipChange returns a randomly chosen injection that adds, removes or replaces members.
 func randomMembershipChange(rng Source) injection {
-	return mix.Pick(rng, "change",
+	return rng.Pick("change",
 		addMembers,
 		addTwoMembers,
 		addTwoMembers,
@@ -18,8 +16,8 @@ func randomMembershipChange(rng Source) injection {
 
 // partitionedChanges returns fault sequences that partition the cluster in the middle of a membership change.
 func partitionedChanges(rng Source) []sequence {
-	when := mix.Pick(rng, "when", sendsConfig, sendsConfig, receivesConfig, commitsConfig)
-	split := mix.Pick(rng, "partition", partition(self), partitionFromSome(self), isolate(self), partition(peer))
+	when := rng.Pick("when", sendsConfig, sendsConfig, receivesConfig, commitsConfig)
+	split := rng.Pick("partition", partition(self), partitionFromSome(self), isolate(self), partition(peer))
 	return []sequence{
 		reaction(2, step{when: isElected, maxDelay: 50 * ms, do: randomMembershipChange(rng)}),
 		{repeats: 2, steps: []step{
@@ -34,10 +32,10 @@ func partitionedChanges(rng Source) []sequence {
 				maybe(crash(previous, 20*ms)),
 			)},
 			{
-				when:     mix.Pick(rng, "then", commitsConfig, appliesEntry, acceptsEntries, receivesConfig),
+				when:     rng.Pick("then", commitsConfig, appliesEntry, acceptsEntries, receivesConfig),
 				maxDelay: 100 * ms,
 				do: together(
-					mix.Pick(rng, "heal",
+					rng.Pick("heal",
 						healAll,
 						partition(first),
 						together(healAll, isolate(self)),
@@ -56,7 +54,7 @@ func partitionedChanges(rng Source) []sequence {
 // that few members receive, leader B starts a different change, and A then campaigns among the members that B can't
 // reach.
 func conflictingChanges(rng Source) []sequence {
-	change := mix.Pick(rng, "change",
+	change := rng.Pick("change",
 		addUnreachable,
 		addUnreachable,
 		addUnreachable,
@@ -118,7 +116,7 @@ func partialChangeStep(rng Source) step {
 		return step{when: sendsNewVoter, do: together(partitionFromInitial(self, bothWays), electInitialMember)}
 	}
 	return step{when: sendsConfig, skip: rng("skip", 15), maxDelay: 2 * ms, do: together(
-		mix.Pick(rng, "partition", isolate(self), partitionFromInitial(self, bothWays), partition(self)),
+		rng.Pick("partition", isolate(self), partitionFromInitial(self, bothWays), partition(self)),
 		electInitialMember,
 	)}
 }
@@ -136,11 +134,11 @@ func lateChanges(rng Source) []sequence {
 		addTwoMembers,
 	}
 	return []sequence{reaction(3, step{
-		when:     mix.Pick(rng, "when", isElected, commitsConfig, appliesEntry),
+		when:     rng.Pick("when", isElected, commitsConfig, appliesEntry),
 		skip:     rng("skip", 10),
 		maxDelay: longDelay,
 		do: together(
-			mix.Pick(rng, "change", list...),
+			rng.Pick("change", list...),
 			maybe(afterUpTo(20*ms, partitionFromSome(leader))),
 			afterUpTo(longDelay, healAll),
 		),
@@ -152,9 +150,9 @@ func lateChanges(rng Source) []sequence {
 func unreplicatedChanges(rng Source) []sequence {
 	return []sequence{
 		reaction(3, step{
-			when:     mix.Pick(rng, "when", isElected, commitsConfig),
+			when:     rng.Pick("when", isElected, commitsConfig),
 			maxDelay: 100 * ms,
-			do: mix.Pick(rng, "change",
+			do: rng.Pick("change",
 				addMembers,
 				addMembers,
 				addTwoMembers,

@@ -1,14 +1,13 @@
 package generate
 
 import (
-	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // delayedMessages returns fault sequences that delay, duplicate or drop Raft messages of one or two random kinds.
 func delayedMessages(rng Source) []sequence {
-	by := mix.Pick(rng, "by", 10*ms, 50*ms, longDelay)
-	edit := mix.Pick(rng, "edit",
+	by := rng.Pick("by", 10*ms, 50*ms, longDelay)
+	edit := rng.Pick("edit",
 		delayMessage(by),
 		duplicateMessage(by),
 		together(duplicateMessage(by), delayMessage(by/2)),
@@ -18,7 +17,7 @@ func delayedMessages(rng Source) []sequence {
 	var list []sequence
 	for range 1 + rng("kinds", 2) {
 		list = append(list, reaction(40, step{
-			when: mix.Pick(rng, "kind", messageTriggers...), skip: rng("skip", 4), do: edit,
+			when: rng.Pick("kind", messageTriggers...), skip: rng("skip", 4), do: edit,
 		}))
 	}
 	return list
@@ -30,15 +29,15 @@ func heldBackMessages(rng Source) []sequence {
 	until := []trigger{
 		isElected, startsElection, memberStarts, learnsTerm, installsSnapshot, commitsConfig, syncsDisk,
 		requestsReadIndex,
-		mix.Pick(rng, "trigger", triggers...),
+		rng.Pick("trigger", triggers...),
 	}
-	kind := mix.Pick(rng, "kind", messageTriggers...)
+	kind := rng.Pick("kind", messageTriggers...)
 
 	s := sequence{repeats: 4, timeout: unit.Second}
 	for range 1 + rng("messages", 3) {
 		s.steps = append(s.steps, step{when: kind, skip: rng("skip", 4), do: holdMessage})
 	}
-	s.steps = append(s.steps, step{when: mix.Pick(rng, "until", until...), maxDelay: 10 * ms, do: releaseHeld})
+	s.steps = append(s.steps, step{when: rng.Pick("until", until...), maxDelay: 10 * ms, do: releaseHeld})
 
 	list := []sequence{s}
 	if rng.CoinFlip("elections") {
@@ -52,7 +51,7 @@ func heldBackMessages(rng Source) []sequence {
 func repliesAcrossRestart(rng Source) []sequence {
 	type exchange struct{ request, reply trigger }
 	read := exchange{requestsReadIndex, repliesToReadIndex}
-	kind := mix.Pick(rng, "kind", read, read, read,
+	kind := rng.Pick("kind", read, read, read,
 		exchange{sendsEntries, acceptsEntries},
 		exchange{sendsSnapshot, acksSnapshot},
 		exchange{requestsVote, grantsVote},
@@ -76,7 +75,7 @@ func repliesAcrossRestart(rng Source) []sequence {
 func laggingMembers(rng Source) []sequence {
 	return []sequence{{repeats: 3, steps: []step{
 		{when: isElected, maxDelay: 50 * ms, do: together(
-			mix.Pick(rng, "partition",
+			rng.Pick("partition",
 				isolate(self),
 				isolate(anyOther),
 				pause(anyOther, longDelay),
@@ -85,7 +84,7 @@ func laggingMembers(rng Source) []sequence {
 			writeAt(self), writeAt(self), maybe(writeAt(self)), afterUpTo(longDelay, forceTimeout(other)),
 		)},
 		{
-			when:     mix.Pick(rng, "then", savesSnapshot, appliesEntry, isElected),
+			when:     rng.Pick("then", savesSnapshot, appliesEntry, isElected),
 			skip:     rng("skip", 30),
 			maxDelay: 100 * ms,
 			do: together(
@@ -102,7 +101,7 @@ func overtakenAppends(rng Source) []sequence {
 	dropStep := step{when: sendsEntries, member: firstPair, do: dropMessage}
 	return []sequence{{repeats: 5, timeout: 700 * ms, steps: []step{
 		{
-			when:     mix.Pick(rng, "when", appliesEntry, completesRequest, savesSnapshot),
+			when:     rng.Pick("when", appliesEntry, completesRequest, savesSnapshot),
 			skip:     rng("skip", 8),
 			maxDelay: 50 * ms,
 			do: together(
@@ -126,7 +125,7 @@ func overtakenAppends(rng Source) []sequence {
 
 // snapshotFaults returns fault sequences that inject faults while snapshots are saved, sent and installed.
 func snapshotFaults(rng Source) []sequence {
-	when := mix.Pick(rng, "when",
+	when := rng.Pick("when",
 		savesSnapshot, sendsSnapshot, sendsSnapshot, receivesSnapshot, acksSnapshot, installsSnapshot,
 	)
 	injections := []injection{
@@ -144,15 +143,15 @@ func snapshotFaults(rng Source) []sequence {
 
 	return append(laggingMembers(rng), sequence{repeats: 8, steps: []step{
 		{
-			when: when, skip: rng("skip", 4), maxDelay: mix.Pick(rng, "within", 0, 5*ms),
-			do: mix.Pick(rng, "injection", injections...),
+			when: when, skip: rng("skip", 4), maxDelay: rng.Pick("within", 0, 5*ms),
+			do: rng.Pick("injection", injections...),
 		},
 		{
-			when:     mix.Pick(rng, "then", receivesEntries, acceptsEntries, isElected, sendsEntries),
+			when:     rng.Pick("then", receivesEntries, acceptsEntries, isElected, sendsEntries),
 			maxDelay: 10 * ms,
 			do: together(
 				releaseHeld,
-				maybe(mix.Pick(rng, "injection", injections...)),
+				maybe(rng.Pick("injection", injections...)),
 			),
 		},
 	}})

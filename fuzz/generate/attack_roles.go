@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/castaway-kv/castaway/fuzz"
-	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
@@ -68,7 +67,7 @@ func holdAcrossRoles(rng Source, restart injection) []step {
 	// elections returns an injection that makes member x campaign up to three times.
 	elections := func(x memberSelector) injection {
 		var list []injection
-		for i := range unit.Time(mix.Pick(rng, "elections", 0, 0, 1, 1, 2, 3)) {
+		for i := range unit.Time(rng.Pick("elections", 0, 0, 1, 1, 2, 3)) {
 			list = append(list, after(2*ms+i*electionTime, forceTimeout(x)))
 		}
 		return together(list...)
@@ -121,10 +120,10 @@ func deliverSome(memberOf func(action.MessageName) raft.ID) injection {
 		// Deliver one message of each kind, or several of one kind.
 		var chosen []action.MessageName
 		for _, names := range byKind {
-			chosen = append(chosen, mix.Pick(in.rng, "message", names...))
+			chosen = append(chosen, in.rng.Pick("message", names...))
 		}
 		if len(byKind) > 0 && in.rng.OneInThree("one kind") {
-			names := mix.Pick(in.rng, "kind", byKind...)
+			names := in.rng.Pick("kind", byKind...)
 			chosen = names[:min(len(names), 4)]
 		}
 

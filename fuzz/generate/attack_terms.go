@@ -2,7 +2,6 @@ package generate
 
 import (
 	"github.com/castaway-kv/castaway/fuzz"
-	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/trace"
@@ -31,7 +30,7 @@ func AcrossElections(core *Core, rng Source, c *fuzz.Case) fuzz.Observer {
 }
 
 func holdAcrossElections(rng Source) sequence {
-	kind := mix.Pick(rng, "kind", raft.MessageKinds()...)
+	kind := rng.Pick("kind", raft.MessageKinds()...)
 	isSent := func(_ *adversary, e *trace.Event) bool { return raft.KindOf(e.Message) == kind }
 	when := trigger{trace.MessageSent, isSent}
 	hold := injection(holdMessage)
@@ -41,14 +40,14 @@ func holdAcrossElections(rng Source) sequence {
 	}
 
 	// The message or write concerns first and firstPeer, and usually one of them was the leader.
-	elect := mix.Pick(rng, "election", forceTimeout, transferTo)
-	again := elect(mix.Pick(rng, "again", first, firstPeer, anyOther))
+	elect := rng.Pick("election", forceTimeout, transferTo)
+	again := elect(rng.Pick("again", first, firstPeer, anyOther))
 	steps := []step{{when: when, skip: rng("skip", 4), do: together(hold, afterUpTo(20*ms, elect(other)))}}
 	if !rng.OneInThree("one election") {
 		steps = append(steps, step{when: isElected, maxDelay: 100 * ms, do: again})
 	}
 
-	until := mix.Pick(rng, "until", isElected, isElected, startsElection)
+	until := rng.Pick("until", isElected, isElected, startsElection)
 	steps = append(steps, step{when: until, maxDelay: 50 * ms, do: release})
 	return sequence{repeats: 4, timeout: longDelay, steps: steps}
 }
@@ -57,9 +56,9 @@ func holdAcrossElections(rng Source) sequence {
 // of the member whose event began the sequence. The log may stay fast while a snapshot is held.
 func holdWrite(rng Source) (when trigger, hold, release injection) {
 	isSnapshot := rng.CoinFlip("snapshot")
-	when = mix.Pick(rng, "write", writesDisk, receivesEntries, receivesSnapshot, truncatesLog(), learnsTerm)
+	when = rng.Pick("write", writesDisk, receivesEntries, receivesSnapshot, truncatesLog(), learnsTerm)
 	if isSnapshot {
-		when = mix.Pick(rng, "snapshot", receivesSnapshot, receivesSnapshot, appliesEntry)
+		when = rng.Pick("snapshot", receivesSnapshot, receivesSnapshot, appliesEntry)
 	}
 
 	release = onMember(first, func(in injector, id action.Target) {

@@ -23,7 +23,7 @@ const (
 // usually end after a few seconds, and the cluster must then recover.
 func Case(p *Profile, rng Source) fuzz.Case {
 	s := p.randomSubset(rng)
-	c := raftsim.DefaultConfig(mix.Pick(rng, "members", clusterSizes...))
+	c := raftsim.DefaultConfig(rng.Pick("members", clusterSizes...))
 	c.Seed = uint64(rng("seed", 1<<30))
 	// Half of the cases keep the default budget, 0. The others spread their work over many steps.
 	c.StepBudget = []int{0, 0, 0, 1, 2, 8}[c.Seed%6]
@@ -154,16 +154,16 @@ func randomizeCluster(rng Source, s *featureSet, c *raftsim.Config) {
 			Drift:  int64(rng("drift", 100_000<<rng("more drift", 3))),
 		}
 	}
-	c.Timing = mix.Pick(rng, "timing", defaultTiming, defaultTiming, shortTiming, longTiming)
-	c.Batch = mix.Pick(rng, "batch", 64, 64, 1, 2)
+	c.Timing = rng.Pick("timing", defaultTiming, defaultTiming, shortTiming, longTiming)
+	c.Batch = rng.Pick("batch", 64, 64, 1, 2)
 
 	longest := millis(rng, "latency", 1, 20)
 	c.Network.Latency = action.Latency{
 		Min: longest / unit.Time(1+rng("shortest", 4)), Max: longest,
 		Shape: random.Shape(rng("shape", 3)),
 	}
-	c.Network.Reorder = mix.Pick(rng, "reorder", 0, unit.Always/2, unit.Always)
-	c.Network.Bandwidth = mix.Pick[int64](rng, "bandwidth", 0, 1_000_000, 2_000_000)
+	c.Network.Reorder = rng.Pick("reorder", 0, unit.Always/2, unit.Always)
+	c.Network.Bandwidth = rng.Pick[int64]("bandwidth", 0, 1_000_000, 2_000_000)
 	if s[drops] {
 		c.Network.Drop = unit.PerMillion(rng("drop", 200_001))
 		c.Network.PacketLoss = randomPacketLoss(rng)

@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/castaway-kv/castaway/fuzz"
-	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/unit"
@@ -15,7 +14,7 @@ import (
 // commits an entry, which overwrites whatever the faults have left behind. Here, a small cluster with any combination
 // of options has short faults in quick succession, and its client is quiet for much of the time.
 func Churn(p *Profile, rng Source) fuzz.Case {
-	c := raftsim.DefaultConfig(mix.Pick(rng, "members", 3, 3, 3, 3, 4, 5))
+	c := raftsim.DefaultConfig(rng.Pick("members", 3, 3, 3, 3, 4, 5))
 	c.Seed = uint64(rng("seed", 1<<30))
 	c.Network.Reorder = unit.Always
 	for _, option := range independentOptions(&c.Options) {
@@ -116,7 +115,7 @@ func (s *scheduleBuilder) addShortFaults(p *Profile, start, end unit.Time) {
 	members := initialMembers(s.config)
 	pace := 50 * ms << s.rng("pace", 2)
 	for at := start + s.upTo(pace); at < end; at += s.upTo(pace) {
-		kind := mix.Pick(s.rng, "fault", shortFaults...)
+		kind := s.rng.Pick("fault", shortFaults...)
 		if !slices.Contains(p.features, kind.feature) {
 			continue
 		}

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
@@ -23,7 +22,7 @@ func addRandomClients(rng Source, s *featureSet, c *raftsim.Config, faultsEnd un
 	for i := range count {
 		x := raftsim.Client{
 			Name: fmt.Sprint("c", i), Timeout: 300 * ms, Think: unit.Range{Min: ms, Max: 40 * ms},
-			Workload: mix.Pick(rng, "workload", kinds...).Clone(),
+			Workload: rng.Pick("workload", kinds...).Clone(),
 		}
 		varyPace(rng, &x)
 		// A crowd sends no more requests than five clients.
@@ -45,7 +44,7 @@ func addRandomClients(rng Source, s *featureSet, c *raftsim.Config, faultsEnd un
 
 	if s[clientPauses] {
 		for at := unit.Time(0); at < faultsEnd; at += millis(rng, "interval", 1, 1500) {
-			a := randomClientFault(rng, mix.Pick(rng, "client", c.Clients...).Name)
+			a := randomClientFault(rng, rng.Pick("client", c.Clients...).Name)
 			addAction(c, at, a)
 		}
 	}

@@ -3,7 +3,6 @@ package generate
 import (
 	"slices"
 
-	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
@@ -41,7 +40,7 @@ func randomSchedule(rng Source, s *featureSet, c *raftsim.Config, end unit.Time,
 		if x.at >= end {
 			break
 		}
-		a := mix.Pick(rng, "fault", possible...).generate(&x)
+		a := rng.Pick("fault", possible...).generate(&x)
 		x.add(a)
 
 		if next := followUp(a); next != nil && rng.CoinFlip("follow up") {
@@ -96,7 +95,7 @@ func (s *scheduleBuilder) randomTarget() action.Target {
 	if s.rng.OneInThree("leader") {
 		return action.Leader
 	}
-	return mix.Pick(s.rng, "member", append(initialMembers(s.config), action.NewMembers(s.actions)...)...)
+	return s.rng.Pick("member", append(initialMembers(s.config), action.NewMembers(s.actions)...)...)
 }
 
 // randomEndpoints generates the two ends of some links, usually of one, and whether only one direction is affected. An
@@ -306,7 +305,7 @@ func randomConditionalCrash(s *scheduleBuilder) action.Action {
 
 	member := randomMember(s.rng, s.config)
 	return action.When{
-		Event: mix.Pick(s.rng, "event", events...), Member: raft.ID(member),
+		Event: s.rng.Pick("event", events...), Member: raft.ID(member),
 		Times:  vary(s.rng, "times", s.rng("times", 4), 0, 100),
 		Action: action.Crash{Member: member, Torn: s.rng.CoinFlip("torn")},
 	}
@@ -324,7 +323,7 @@ func sometimesAtEvent(generate func(*scheduleBuilder) action.Action) func(*sched
 			return a
 		}
 		return action.When{
-			Event: mix.Pick(s.rng, "event", events...), Times: s.rng("times", 4), Action: a,
+			Event: s.rng.Pick("event", events...), Times: s.rng("times", 4), Action: a,
 		}
 	}
 }
@@ -379,7 +378,7 @@ func randomMessageFault(s *scheduleBuilder) action.Action {
 	return action.MessageFault{
 		Fault: action.DeliveryFault(s.rng("edit", 3)), By: varyTime(s.rng, "by", millis(s.rng, "by", 1, 1000)),
 		Message: action.MessageName{
-			From: raft.ID(from), To: raft.ID(to), Kind: mix.Pick(s.rng, "kind", raft.MessageKinds()...),
+			From: raft.ID(from), To: raft.ID(to), Kind: s.rng.Pick("kind", raft.MessageKinds()...),
 			Term: raft.Term(1 + s.rng("term", 8)), Ordinal: uint64(1 + s.rng("ordinal", 8)),
 		},
 	}

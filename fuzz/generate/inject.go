@@ -3,7 +3,6 @@ package generate
 import (
 	"fmt"
 
-	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim/action"
@@ -178,7 +177,7 @@ func wipe(x memberSelector) injection { return temporary[action.Wipe, action.Res
 // skewClock returns an injection that either slows down or speeds up the clock of member x, at random.
 func skewClock(x memberSelector) injection {
 	return func(in injector) {
-		mix.Pick(in.rng, "fast", slowClock(x), fastClock(x))(in)
+		in.rng.Pick("fast", slowClock(x), fastClock(x))(in)
 	}
 }
 
@@ -227,7 +226,7 @@ func writeAt(x memberSelector) injection {
 
 // invoke schedules request r to be sent to member id. The sender is a random client that has no workload.
 func (in injector) invoke(id action.Target, r kv.Request) {
-	in.schedule(action.Invoke{Client: mix.Pick(in.rng, "client", manualClients...), Member: id, Request: r})
+	in.schedule(action.Invoke{Client: in.rng.Pick("client", manualClients...), Member: id, Request: r})
 }
 
 // pauseClient returns an injection that pauses a client for up to limit. It picks the client whose event triggered the
@@ -236,7 +235,7 @@ func pauseClient(limit unit.Time) injection {
 	return func(in injector) {
 		client := in.client
 		if client == "" {
-			client = mix.Pick(in.rng, "client", in.w.Config().Clients...).Name
+			client = in.rng.Pick("client", in.w.Config().Clients...).Name
 		}
 		in.schedule(action.PauseClient{Client: client, For: millis(in.rng, "pause", 1, int(limit/ms))})
 	}

@@ -3,7 +3,6 @@ package generate
 import (
 	"slices"
 
-	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/unit"
@@ -29,7 +28,7 @@ func AddLastingFaults(p *Profile, rng Source, c *raftsim.Config) {
 		if i == 0 {
 			member = s.randomTarget()
 		}
-		mix.Pick(rng, "lasting fault", kinds...).inject(s, member)
+		rng.Pick("lasting fault", kinds...).inject(s, member)
 	}
 	s.finish()
 }

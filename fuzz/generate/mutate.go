@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/castaway-kv/castaway/fuzz"
-	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim/action"
 )
@@ -15,7 +14,7 @@ func Mutate(c, donor *fuzz.Case, rng Source) fuzz.Case {
 	x := c.Clone()
 	truncateAfterSettle(&x)
 	for range 1 + rng("changes", 4) {
-		mix.Pick(rng, "mutation", mutations...)(&x, donor, rng)
+		rng.Pick("mutation", mutations...)(&x, donor, rng)
 		// Keep Settle last, where no mutation picks it. A case without it would run for the whole settleLimit, and so
 		// reach new coverage, enter the corpus and pass its length on.
 		x.Config.Schedule = action.Sorted(x.Config.Schedule)
@@ -61,7 +60,7 @@ var mutations = []func(c, other *fuzz.Case, rng Source){
 	func(c, _ *fuzz.Case, rng Source) { // add a fault
 		// With newestID at its maximum, the fault adds no member, whose ID the schedule might already use.
 		s := scheduleBuilder{rng: rng, config: &c.Config, newestID: action.MaxIDs}
-		a := mix.Pick(rng, "fault", faults...).generate(&s)
+		a := rng.Pick("fault", faults...).generate(&s)
 		at := millis(rng, "at", 1, max(1, int((c.Length-settleLimit)/ms)))
 		c.Config.Schedule = slices.Insert(c.Config.Schedule, 0, action.Scheduled{At: at, Action: a})
 	},
@@ -74,7 +73,7 @@ var mutations = []func(c, other *fuzz.Case, rng Source){
 	func(c, other *fuzz.Case, _ Source) { c.Config.Snapshots = other.Config.Snapshots },
 	func(c, _ *fuzz.Case, rng Source) { c.Config.Options.PreVote = rng.CoinFlip("pre-vote") },
 	func(c, _ *fuzz.Case, rng Source) {
-		c.Config.Options = mix.Pick(rng, "rules", raft.EtcdOptions(), raft.PaperOptions())
+		c.Config.Options = rng.Pick("rules", raft.EtcdOptions(), raft.PaperOptions())
 	},
 	func(c, _ *fuzz.Case, rng Source) { setMembers(&c.Config, 1+rng("members", 7)) },
 }

@@ -3,7 +3,6 @@ package generate
 import (
 	"slices"
 
-	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
@@ -12,7 +11,7 @@ import (
 func randomSequences(p *Profile, rng Source) (list []sequence) {
 	var some []trigger
 	for range 1 + rng("triggers", 3) {
-		some = append(some, mix.Pick(rng, "trigger", triggers...))
+		some = append(some, rng.Pick("trigger", triggers...))
 	}
 	var injections []injection
 	for range 1 + rng("injections", 4) {
@@ -23,14 +22,14 @@ func randomSequences(p *Profile, rng Source) (list []sequence) {
 		s := sequence{repeats: rng("repeats", 8)}
 		for range 1 + rng("steps", 3) {
 			s.steps = append(s.steps, step{
-				when:     mix.Pick(rng, "trigger", some...),
+				when:     rng.Pick("trigger", some...),
 				member:   memberFilter(rng("member", int(firstPair)+1)),
 				skip:     rng("skip", 2) * rng("skipped", 12),
-				maxDelay: randomDelay(rng), do: mix.Pick(rng, "injection", injections...),
+				maxDelay: randomDelay(rng), do: rng.Pick("injection", injections...),
 			})
 			if rng.OneInThree("two injections") {
 				step := &s.steps[len(s.steps)-1]
-				step.do = together(step.do, mix.Pick(rng, "injection", injections...))
+				step.do = together(step.do, rng.Pick("injection", injections...))
 			}
 		}
 		list = append(list, s)
@@ -40,7 +39,7 @@ func randomSequences(p *Profile, rng Source) (list []sequence) {
 
 // randomDelay returns a random upper bound for a delay: 0, 2 ms, 20 ms or longDelay.
 func randomDelay(rng Source) unit.Time {
-	return mix.Pick(rng, "span", 0, 2*ms, 20*ms, longDelay)
+	return rng.Pick("span", 0, 2*ms, 20*ms, longDelay)
 }
 
 // randomMemberSelector returns a random rule for choosing the member that a fault targets, such as "the leader".
@@ -94,7 +93,7 @@ func randomInjection(p *Profile, rng Source) injection {
 
 	// This ends, because every profile has crashes.
 	for {
-		if s := mix.Pick(rng, "injection", all...); slices.Contains(p.features, s.needs) {
+		if s := rng.Pick("injection", all...); slices.Contains(p.features, s.needs) {
 			return s.do
 		}
 	}

@@ -3,7 +3,6 @@ package generate
 import (
 	"slices"
 
-	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/unit"
@@ -31,13 +30,13 @@ func prepareForAttack(c *raftsim.Config, rng Source) {
 
 // noPreVote configures c without PreVote, so that members become candidates even if they cannot win.
 func noPreVote(rng Source, c *raftsim.Config) {
-	setMembers(c, mix.Pick(rng, "members", 3, 3, 4, 5, 5))
+	setMembers(c, rng.Pick("members", 3, 3, 4, 5, 5))
 	c.Options.PreVote = false
 	if rng("no stickiness", 4) > 0 { // usually disable leader stickiness too
 		c.Options.Stickiness, c.Options.LeaseRead = false, false
 	}
 
-	c.Timing = mix.Pick(rng, "timing", defaultTiming, shortTiming, longTiming)
+	c.Timing = rng.Pick("timing", defaultTiming, shortTiming, longTiming)
 	prepareForAttack(c, rng)
 }
 
@@ -45,7 +44,7 @@ func noPreVote(rng Source, c *raftsim.Config) {
 // delayed votes.
 func longElections(rng Source, c *raftsim.Config) {
 	noPreVote(rng, c)
-	setMembers(c, mix.Pick(rng, "members", 3, 3, 5))
+	setMembers(c, rng.Pick("members", 3, 3, 5))
 	if c.Timing != longTiming && rng("long", 4) > 0 {
 		c.Timing = longTiming
 		prepareForAttack(c, rng)
@@ -54,8 +53,8 @@ func longElections(rng Source, c *raftsim.Config) {
 
 // smallBatches configures c to favor one or two entries per AppendEntries and long election timeouts.
 func smallBatches(rng Source, c *raftsim.Config) {
-	setMembers(c, mix.Pick(rng, "members", 3, 3, 4, 5))
-	c.Batch = mix.Pick(rng, "batch", 1, 1, 2, 64)
+	setMembers(c, rng.Pick("members", 3, 3, 4, 5))
+	c.Batch = rng.Pick("batch", 1, 1, 2, 64)
 	c.Options.PreVote = rng("pre-vote", 4) == 3
 	c.Options.Stickiness, c.Options.LeaseRead = false, false
 	c.Timing = usuallyLongTiming(rng)
@@ -75,10 +74,10 @@ func enableForwarding(rng Source, c *raftsim.Config) {
 
 // evenCluster configures c with four or six members, so that neither half of the cluster is a majority.
 func evenCluster(rng Source, c *raftsim.Config) {
-	setMembers(c, mix.Pick(rng, "members", 4, 4, 4, 4, 4, 6))
+	setMembers(c, rng.Pick("members", 4, 4, 4, 4, 4, 6))
 	c.Options.PreVote = rng.CoinFlip("pre-vote")
 	c.Options.LeaseRead = false
-	c.Timing = mix.Pick(rng, "timing", defaultTiming, shortTiming)
+	c.Timing = rng.Pick("timing", defaultTiming, shortTiming)
 	if rng.CoinFlip("snapshots") {
 		smallSnapshots(rng, c)
 		c.Snapshots.Every = 1 + rng("often", 2)*rng("every", 3)
@@ -106,14 +105,14 @@ func driftingClocks(rng Source, c *raftsim.Config) {
 	c.Options.CheckQuorum = true
 	c.Options.Stickiness = true
 	c.Options.LeaseRead = true
-	c.Clocks.Drift = mix.Pick[int64](rng, "drift", 0, 200_000, 400_000, 400_000)
+	c.Clocks.Drift = rng.Pick[int64]("drift", 0, 200_000, 400_000, 400_000)
 	c.Timing = usuallyLongTiming(rng)
 	prepareForAttack(c, rng)
 }
 
 // tinyCluster configures c with one or two initial members, so that adding a member changes what a quorum is.
 func tinyCluster(rng Source, c *raftsim.Config) {
-	setMembers(c, mix.Pick(rng, "members", 1, 1, 2))
+	setMembers(c, rng.Pick("members", 1, 1, 2))
 	prepareForAttack(c, rng)
 }
 
@@ -132,9 +131,9 @@ func lockClients(rng Source, c *raftsim.Config) {
 // and drop no messages at random.
 func frequentSnapshots(rng Source, c *raftsim.Config) {
 	prepareForAttack(c, rng)
-	setMembers(c, mix.Pick(rng, "members", 3, 3, 5))
+	setMembers(c, rng.Pick("members", 3, 3, 5))
 	c.Network.Drop = 0
-	c.Snapshots = raftsim.Snapshots{Every: 1 + rng("every", 3), Keep: mix.Pick(rng, "keep", 0, 0, 1), Chunk: 4096}
+	c.Snapshots = raftsim.Snapshots{Every: 1 + rng("every", 3), Keep: rng.Pick("keep", 0, 0, 1), Chunk: 4096}
 }
 
 // smallSnapshots configures c to snapshot at least every 16 entries, and to send snapshots in small chunks.

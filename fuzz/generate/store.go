@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/castaway-kv/castaway/fuzz"
-	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/kvgen"
 	"github.com/castaway-kv/castaway/raftsim"
@@ -26,15 +25,15 @@ func Store(p *Profile, rng Source) fuzz.Case {
 	faultsEnd := lastAction(&c).At
 	removeWorkloads(&c) // their invariants don't survive the deletion of arbitrary keys
 	if rng("faults", 8) > 0 {
-		c.Members = mix.Pick(rng, "members", 1, 1, 1, 3)
+		c.Members = rng.Pick("members", 1, 1, 1, 3)
 		c.Schedule = nil
 		faultsEnd = 0
 		c.Network.Drop = 0
 		c.Timing = defaultTiming
 	}
 
-	c.StepBudget = mix.Pick(rng, "budget", 0, 1+rng("step budget", 4), 1+rng("step budget", 64))
-	c.Timing.MinTTL = vary(rng, "min ttl", mix.Pick[kv.TTL](rng, "min ttl", 0, 0, 1, 2), 1, 3600)
+	c.StepBudget = rng.Pick("budget", 0, 1+rng("step budget", 4), 1+rng("step budget", 64))
+	c.Timing.MinTTL = vary(rng, "min ttl", rng.Pick[kv.TTL]("min ttl", 0, 0, 1, 2), 1, 3600)
 	if rng("quota", 4) == 3 {
 		c.Quota = int64(1 + rng("quota", 256<<rng("more quota", 8)))
 	}

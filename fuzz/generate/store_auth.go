@@ -1,7 +1,6 @@
 package generate
 
 import (
-	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/auth"
 	"github.com/castaway-kv/castaway/kv/kvgen"
@@ -75,7 +74,7 @@ func addAuth(c *raftsim.Config, g *storeGenerator, begin, end unit.Time) {
 	}
 
 	for range g.rng("auth requests", 32) {
-		add(g.timeIn(begin, end), g.caller(), g.authRequest(mix.Pick(g.rng, "permission", permissions...)))
+		add(g.timeIn(begin, end), g.caller(), g.authRequest(g.rng.Pick("permission", permissions...)))
 	}
 }
 
@@ -85,10 +84,10 @@ func (g *storeGenerator) caller() auth.Caller {
 		return auth.Caller{Credential: auth.Certificate, User: auth.Root}
 	}
 
-	user := mix.Pick(g.rng, "user", authNames...)
+	user := g.rng.Pick("user", authNames...)
 	revision := uint64(g.rng("auth revision", 12))
 	certified := auth.Caller{Credential: auth.Certificate, User: user}
-	return mix.Pick(g.rng, "caller", certified, certified, certified, certified,
+	return g.rng.Pick("caller", certified, certified, certified, certified,
 		auth.Caller{Credential: auth.Token, User: user, Revision: revision},
 		auth.Caller{Credential: auth.JWT, User: user, Revision: revision},
 		auth.Caller{}, auth.Caller{Credential: auth.Invalid}, auth.Caller{Credential: auth.Internal})
@@ -99,10 +98,10 @@ func (g *storeGenerator) authRequest(p kv.Permission) kv.AuthRequest {
 	r := kv.AuthRequest{Action: kv.AuthAction(g.rng("auth action", int(kv.RoleRevokePermission)+1))}
 	// The actions on one user lie between UserList and RoleList, and those on one role follow RoleList.
 	if r.Action > kv.UserList && r.Action < kv.RoleList {
-		r.User = mix.Pick(g.rng, "user", authNames...)
+		r.User = g.rng.Pick("user", authNames...)
 	}
 	if r.Action > kv.RoleList || r.Action == kv.UserGrantRole || r.Action == kv.UserRevokeRole {
-		r.Role = mix.Pick(g.rng, "role", authNames...)
+		r.Role = g.rng.Pick("role", authNames...)
 	}
 	if r.Action == kv.RoleGrantPermission {
 		r.Permission = p
@@ -114,6 +113,6 @@ func (g *storeGenerator) authRequest(p kv.Permission) kv.AuthRequest {
 }
 
 func (g *storeGenerator) permission() kv.Permission {
-	access := mix.Pick(g.rng, "access", kv.ReadWriteAccess, kv.ReadAccess, kv.WriteAccess)
+	access := g.rng.Pick("access", kv.ReadWriteAccess, kv.ReadAccess, kv.WriteAccess)
 	return kv.Permission{Access: access, Span: g.Span()}
 }

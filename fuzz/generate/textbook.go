@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"github.com/castaway-kv/castaway/fuzz"
-	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
@@ -26,7 +25,7 @@ func Textbook(rng Source, members, rounds int, lateVotes bool) (fuzz.Case, fuzz.
 	c.Config.Options.EmptyHeartbeat = rng.OneInThree("empty heartbeat")
 	c.Config.Benign = true
 	c.Config.Network.Reorder = unit.Always
-	c.Config.Batch = mix.Pick(rng, "batch", 64, 64, 64, 1)
+	c.Config.Batch = rng.Pick("batch", 64, 64, 64, 1)
 	c.Config.Timing.Election = unit.Range{Min: 100 * unit.Second, Max: 200 * unit.Second}
 	addManualClient(&c.Config, "A", 10*ms)
 	addManualClient(&c.Config, "B", 200*ms) // for the requests that a caller may add
@@ -37,12 +36,12 @@ func Textbook(rng Source, members, rounds int, lateVotes bool) (fuzz.Case, fuzz.
 		if !rng.OneInThree("message faults") {
 			return c, nil
 		}
-		kind = mix.Pick(rng, "kind", requestsVote, grantsVote, sendsEntries, sendsEntries, acceptsEntries)
+		kind = rng.Pick("kind", requestsVote, grantsVote, sendsEntries, sendsEntries, acceptsEntries)
 	}
-	s := sequence{repeats: mix.Pick(rng, "repeats", 0, 1, 20), steps: []step{{
+	s := sequence{repeats: rng.Pick("repeats", 0, 1, 20), steps: []step{{
 		when: kind,
 		skip: rng("skip", 2),
-		do:   mix.Pick(rng, "fault", delayMessage, duplicateMessage)(mix.Pick(rng, "by", turn, 16*turn, 32*turn)),
+		do:   rng.Pick("fault", delayMessage, duplicateMessage)(rng.Pick("by", turn, 16*turn, 32*turn)),
 	}}}
 	if rng.CoinFlip("hold") { // until somebody has won an election
 		s.steps = slices.Repeat([]step{{when: kind, do: holdMessage}}, 1+rng("held", members-1))
@@ -61,7 +60,7 @@ func addRounds(rng Source, c *fuzz.Case, rounds int) {
 		if alternates || rng.CoinFlip("other member") {
 			member = memberOtherThan(rng, c, previous)
 		}
-		repartition(rng, c, mix.Pick(rng, "away", previous, previous, previous, memberOtherThan(rng, c, member), 0))
+		repartition(rng, c, rng.Pick("away", previous, previous, previous, memberOtherThan(rng, c, member), 0))
 
 		// A member that has missed a term only learns of it in its first election. A leader ignores the second.
 		addMove(rng, c, action.Timeout{Member: member})
@@ -73,7 +72,7 @@ func addRounds(rng Source, c *fuzz.Case, rounds int) {
 			addWrite(rng, c, member)
 		}
 
-		repartition(rng, c, mix.Pick(rng, "then", member, member, previous, 0))
+		repartition(rng, c, rng.Pick("then", member, member, previous, 0))
 		for range rng("writes", 3) {
 			addWrite(rng, c, member)
 		}
@@ -132,7 +131,7 @@ func repartition(rng Source, c *fuzz.Case, member action.Target) {
 		side = append(side, memberOtherThan(rng, c, member))
 	}
 	addAction(&c.Config, c.Length, action.Partition{A: side})
-	c.Length += mix.Pick(rng, "wait", 0, turn)
+	c.Length += rng.Pick("wait", 0, turn)
 }
 
 // AddRecovery ends a textbook case with a test of liveness: all faults end, except that a minority may be down, and
@@ -144,7 +143,7 @@ func AddRecovery(rng Source, c *fuzz.Case) {
 	c.Config.Timing = defaultTiming
 	addAction(&c.Config, c.Length, action.Settle{Within: limit, DrainAfter: turn})
 	for range min(rng("down", 4), (c.Config.Members-1)/2) {
-		member := mix.Pick(rng, "down", action.Leader, randomMember(rng, &c.Config))
+		member := rng.Pick("down", action.Leader, randomMember(rng, &c.Config))
 		addAction(&c.Config, c.Length, action.Crash{Member: member})
 	}
 	c.Length += limit

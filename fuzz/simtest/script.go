@@ -98,7 +98,7 @@ func addCheckpoints(requests []step, unanswered []int, n int, rng mix.Source) (s
 		// Early states are preferred: they are cheap, and have most of the corner cases.
 		isCheckpoint[rng("place", 1+len(requests)>>rng("early", 4))] = true
 		if len(unanswered) > 0 {
-			isCheckpoint[mix.Pick(rng, "unanswered", unanswered...)+rng("after", 2)] = true
+			isCheckpoint[rng.Pick("unanswered", unanswered...)+rng("after", 2)] = true
 		}
 	}
 
@@ -107,7 +107,7 @@ func addCheckpoints(requests []step, unanswered []int, n int, rng mix.Source) (s
 		if isCheckpoint[i] {
 			script = append(script, step{statement: save})
 			if len(queries) > 0 {
-				script = append(script, queries[len(queries)-1], mix.Pick(rng, "query", queries...))
+				script = append(script, queries[len(queries)-1], rng.Pick("query", queries...))
 			}
 		}
 		if i == len(requests) {

@@ -127,9 +127,9 @@ func TestValuesOutOfBounds(t *testing.T) {
 		{func(w *Writer) { w.Text("abcd") }, func(r *Reader) { r.Text(3) }, "the number 4, expected at most 3"},
 		{func(w *Writer) { w.Uvarint(5) }, func(r *Reader) { r.Text(9) }, "block 2, byte 32: ends too early"},
 		{func(w *Writer) { w.Uvarint(5); w.Uvarint(6) }, func(r *Reader) { r.Uvarint(9) }, "1 bytes more than expected"},
-		{func(w *Writer) { write(w, "\x80\x00") }, func(r *Reader) { r.Uvarint(9) }, "longer than it needs to be"},
-		{func(w *Writer) { write(w, strings.Repeat("\xff", 10)) }, func(r *Reader) { r.Uvarint(9) }, "more than 64 bits"},
-		{func(w *Writer) { write(w, strings.Repeat("\xff", 9)+"\x02") }, func(r *Reader) { r.Uvarint(9) }, "more than 64 bits"},
+		{func(w *Writer) { w.write("\x80\x00") }, func(r *Reader) { r.Uvarint(9) }, "longer than it needs to be"},
+		{func(w *Writer) { w.write(strings.Repeat("\xff", 10)) }, func(r *Reader) { r.Uvarint(9) }, "more than 64 bits"},
+		{func(w *Writer) { w.write(strings.Repeat("\xff", 9) + "\x02") }, func(r *Reader) { r.Uvarint(9) }, "more than 64 bits"},
 		{func(w *Writer) { w.flush(); w.flush() }, func(*Reader) {}, ""},
 		{func(w *Writer) { w.Uvarint(1); w.flush(); w.Uvarint(2) }, func(r *Reader) { r.Uvarint(9); r.Uvarint(9) }, "a block after one of 1 bytes"},
 	} {

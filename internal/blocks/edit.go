@@ -25,6 +25,6 @@ func Edit(dst io.Writer, src *bytes.Buffer, edit func(contents []byte) []byte) e
 		return r.err
 	}
 
-	write(w, edit(contents))
+	w.write(edit(contents))
 	return w.Close()
 }

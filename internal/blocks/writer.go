@@ -34,13 +34,13 @@ func NewWriter(dst io.Writer, formatName string, version byte) *Writer {
 // Uvarint writes a variable-length integer.
 func (w *Writer) Uvarint(n uint64) {
 	var buffer [binary.MaxVarintLen64]byte
-	write(w, binary.AppendUvarint(buffer[:0], n))
+	w.write(binary.AppendUvarint(buffer[:0], n))
 }
 
 // Text writes the length of a string and its bytes.
 func (w *Writer) Text(s string) {
 	w.Uvarint(uint64(len(s)))
-	write(w, s)
+	w.write(s)
 }
 
 // Close writes the buffered data and the end-of-stream marker. It does not close the underlying io.Writer.
@@ -53,7 +53,7 @@ func (w *Writer) Close() error {
 }
 
 // write appends the bytes of s to w, flushing each block that becomes full.
-func write[T string | []byte](w *Writer, s T) {
+func (w *Writer) write[T string | []byte](s T) {
 	for len(s) > 0 && w.err == nil {
 		n := min(len(s), headerSize+BlockSize-len(w.block))
 		w.block = append(w.block, s[:n]...)

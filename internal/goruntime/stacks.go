@@ -224,17 +224,17 @@ func parseFrames(text string) (frames []Frame) {
 	lines := strings.Split(text, "\n")
 	for i := 1; i < len(lines); i++ {
 		location, _, _ := strings.Cut(strings.TrimSpace(lines[i]), " +0x")
-		colon := strings.LastIndexByte(location, ':')
-		line, err := strconv.Atoi(location[colon+1:])
-		if colon < 0 || err != nil {
+		file, number, _ := strings.CutLast(location, ":")
+		line, err := strconv.Atoi(number)
+		if err != nil {
 			continue
 		}
 
 		function, _, _ := strings.Cut(strings.TrimSpace(lines[i-1]), " in goroutine ")
-		if arguments := strings.LastIndexByte(function, '('); arguments >= 0 && strings.HasSuffix(function, ")") {
-			function = function[:arguments]
+		if strings.HasSuffix(function, ")") {
+			function, _, _ = strings.CutLast(function, "(")
 		}
-		frames = append(frames, Frame{function, location[:colon], line})
+		frames = append(frames, Frame{function, file, line})
 	}
 	return frames
 }

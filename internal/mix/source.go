@@ -17,4 +17,4 @@ func (rng Source) CoinFlip(label string) bool { return rng(label, 2) == 1 }
 func (rng Source) OneInThree(label string) bool { return rng(label, 3) == 2 }
 
 // Pick returns one of the options. Repeat an option to give it more weight.
-func Pick[T any](rng Source, label string, options ...T) T { return options[rng(label, len(options))] }
+func (rng Source) Pick[T any](label string, options ...T) T { return options[rng(label, len(options))] }

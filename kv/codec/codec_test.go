@@ -91,10 +91,10 @@ func TestDelta(t *testing.T) {
 	for _, base := range values {
 		for _, want := range values {
 			encoder := NewEncoder(nil)
-			Delta(&encoder, &want, base)
+			encoder.Delta(&want, base)
 
 			var got int64
-			Delta(new(NewDecoder(string(encoder.Bytes()))), &got, base)
+			new(NewDecoder(string(encoder.Bytes()))).Delta(&got, base)
 			if got != want {
 				t.Errorf("%d relative to %d is decoded as %d", want, base, got)
 			}

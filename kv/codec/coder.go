@@ -68,7 +68,7 @@ type integer interface {
 }
 
 // Int codes an integer. A negative one takes ten bytes.
-func Int[T integer](c *Coder, n *T) {
+func (c *Coder) Int[T integer](n *T) {
 	if c.isDecoding {
 		*n = T(c.readUvarint())
 	} else {
@@ -77,7 +77,7 @@ func Int[T integer](c *Coder, n *T) {
 }
 
 // Delta codes an integer as its difference from base, which is short if they are close.
-func Delta[T integer](c *Coder, n *T, base T) {
+func (c *Coder) Delta[T integer](n *T, base T) {
 	if c.isDecoding {
 		zigzag := c.readUvarint() // the lowest bit is the sign
 		*n = base + T(zigzag>>1^-(zigzag&1))
@@ -148,7 +148,7 @@ func (c *Coder) Error(err *error) {
 
 // List codes the length of a list, and returns it. The caller then codes each item, in at least one byte. An empty
 // list is decoded as nil.
-func List[T any](c *Coder, list *[]T) int {
+func (c *Coder) List[T any](list *[]T) int {
 	if !c.isDecoding {
 		c.output = binary.AppendUvarint(c.output, uint64(len(*list)))
 	} else if n := c.readLength(); n > 0 {
@@ -167,7 +167,7 @@ func (c *Coder) readLength() uint64 {
 }
 
 // Optional codes whether a pointer is set, and reports that. If so, the caller then codes what it points to.
-func Optional[T any](c *Coder, pointer **T) bool {
+func (c *Coder) Optional[T any](pointer **T) bool {
 	if c.If(*pointer != nil) && c.isDecoding {
 		*pointer = new(T)
 	}

@@ -70,7 +70,7 @@ func (c *Coder) Response(r *kv.Response) { c.nestedResponse(r, 0) }
 func (c *Coder) ResponseLike(r *kv.Response, usual kv.Response) {
 	// Only an encoder compares the responses. A decoder reads the result from its input.
 	if c.If(!c.isDecoding && c.encodeAlike(*r, usual)) {
-		store(c, r, usual)
+		c.store(r, usual)
 	} else {
 		c.Response(r)
 	}
@@ -99,12 +99,12 @@ func (c *Coder) peekResponse(depth int) kv.Response {
 }
 
 func (c *Coder) header(kind int, h *kv.Header) {
-	Int(c, &kind)
-	Int(c, &h.Revision)
+	c.Int(&kind)
+	c.Int(&h.Revision)
 }
 
 // store sets *dst to a decoded response. It is generic so that an encoder does not allocate an interface value.
-func store[R kv.Response](c *Coder, dst *kv.Response, r R) {
+func (c *Coder) store[R kv.Response](dst *kv.Response, r R) {
 	if c.isDecoding {
 		*dst = r
 	}
@@ -120,38 +120,38 @@ func (c *Coder) nestedResponse(p *kv.Response, depth int) {
 
 	switch r := (*p).(type) {
 	case nil:
-		Int(c, new(kindNone))
+		c.Int(new(kindNone))
 	case kv.RangeResponse:
 		c.header(kindRange, &r.Header)
-		Int(c, &r.Count)
+		c.Int(&r.Count)
 		c.Flag(&r.More)
 		c.keyValues(&r.KVs)
-		store(c, p, r)
+		c.store(p, r)
 	case kv.PutResponse:
 		c.header(kindPut, &r.Header)
-		if Optional(c, &r.PrevKV) {
+		if c.Optional(&r.PrevKV) {
 			c.keyValue(r.PrevKV)
 		}
-		store(c, p, r)
+		c.store(p, r)
 	case kv.DeleteRangeResponse:
 		c.header(kindDeleteRange, &r.Header)
-		Int(c, &r.Deleted)
+		c.Int(&r.Deleted)
 		c.keyValues(&r.PrevKVs)
-		store(c, p, r)
+		c.store(p, r)
 	case kv.TxnResponse:
 		c.header(kindTxn, &r.Header)
 		c.Flag(&r.Succeeded)
-		for i := range List(c, &r.Responses) {
+		for i := range c.List(&r.Responses) {
 			c.nestedResponse(&r.Responses[i], depth+1)
 		}
-		store(c, p, r)
+		c.store(p, r)
 	case kv.CompactResponse:
 		c.header(kindCompact, &r.Header)
-		store(c, p, r)
+		c.store(p, r)
 	case kv.CommandResponse:
 		c.header(kindCommand, &r.Header)
 		c.Text(&r.Result)
-		store(c, p, r)
+		c.store(p, r)
 	default:
 		c.administrativeResponse(p)
 	}
@@ -162,47 +162,47 @@ func (c *Coder) administrativeResponse(p *kv.Response) {
 	switch r := (*p).(type) {
 	case kv.LeaseGrantResponse:
 		c.header(kindLeaseGrant, &r.Header)
-		Int(c, &r.ID)
-		Int(c, &r.TTL)
-		store(c, p, r)
+		c.Int(&r.ID)
+		c.Int(&r.TTL)
+		c.store(p, r)
 	case kv.LeaseRevokeResponse:
 		c.header(kindLeaseRevoke, &r.Header)
-		store(c, p, r)
+		c.store(p, r)
 	case kv.LeaseKeepAliveResponse:
 		c.header(kindLeaseKeepAlive, &r.Header)
-		Int(c, &r.ID)
-		Int(c, &r.TTL)
-		store(c, p, r)
+		c.Int(&r.ID)
+		c.Int(&r.TTL)
+		c.store(p, r)
 	case kv.LeaseTimeToLiveResponse:
 		c.header(kindLeaseTimeToLive, &r.Header)
-		Int(c, &r.ID)
-		Int(c, &r.TTL)
-		Int(c, &r.Granted)
+		c.Int(&r.ID)
+		c.Int(&r.TTL)
+		c.Int(&r.Granted)
 		c.texts(&r.Keys)
-		store(c, p, r)
+		c.store(p, r)
 	case kv.LeaseListResponse:
 		c.header(kindLeaseList, &r.Header)
-		for i := range List(c, &r.Leases) {
-			Int(c, &r.Leases[i])
+		for i := range c.List(&r.Leases) {
+			c.Int(&r.Leases[i])
 		}
-		store(c, p, r)
+		c.store(p, r)
 	case kv.AlarmResponse:
 		c.header(kindAlarm, &r.Header)
-		for i := range List(c, &r.Alarms) {
-			Int(c, &r.Alarms[i].Member)
-			Int(c, &r.Alarms[i].Alarm)
+		for i := range c.List(&r.Alarms) {
+			c.Int(&r.Alarms[i].Member)
+			c.Int(&r.Alarms[i].Alarm)
 		}
-		store(c, p, r)
+		c.store(p, r)
 	case kv.AuthResponse:
 		c.header(kindAuth, &r.Header)
 		c.Flag(&r.Enabled)
-		Int(c, &r.AuthRevision)
+		c.Int(&r.AuthRevision)
 		c.texts(&r.Names)
-		for i := range List(c, &r.Permissions) {
-			Int(c, &r.Permissions[i].Access)
+		for i := range c.List(&r.Permissions) {
+			c.Int(&r.Permissions[i].Access)
 			c.Span(&r.Permissions[i].Span)
 		}
-		store(c, p, r)
+		c.store(p, r)
 	default:
 		panic(fmt.Sprintf("codec: unknown response %T", r))
 	}
@@ -210,11 +210,11 @@ func (c *Coder) administrativeResponse(p *kv.Response) {
 
 // Events codes the events of a watch response.
 func (c *Coder) Events(events *[]kv.Event) {
-	for i := range List(c, events) {
+	for i := range c.List(events) {
 		e := &(*events)[i]
-		Int(c, &e.Kind)
+		c.Int(&e.Kind)
 		c.keyValue(&e.KV)
-		if Optional(c, &e.Prev) {
+		if c.Optional(&e.Prev) {
 			c.keyValue(e.Prev)
 		}
 	}
@@ -229,20 +229,20 @@ func (c *Coder) Span(s *kv.Span) {
 func (c *Coder) keyValue(p *kv.KeyValue) {
 	c.Text(&p.Key)
 	c.Text(&p.Value)
-	Int(c, &p.CreateRevision)
-	Int(c, &p.ModRevision)
-	Int(c, &p.Version)
-	Int(c, &p.Lease)
+	c.Int(&p.CreateRevision)
+	c.Int(&p.ModRevision)
+	c.Int(&p.Version)
+	c.Int(&p.Lease)
 }
 
 func (c *Coder) keyValues(list *[]kv.KeyValue) {
-	for i := range List(c, list) {
+	for i := range c.List(list) {
 		c.keyValue(&(*list)[i])
 	}
 }
 
 func (c *Coder) texts(list *[]string) {
-	for i := range List(c, list) {
+	for i := range c.List(list) {
 		c.Text(&(*list)[i])
 	}
 }

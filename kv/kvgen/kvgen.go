@@ -103,7 +103,7 @@ func (g *Generator) sometimes(label string) bool { return g.rng(label, 6) == 5 }
 
 // Request returns the next request.
 func (g *Generator) Request() kv.Request {
-	r := mix.Pick(g.rng, "kind", g.kinds...)()
+	r := g.rng.Pick("kind", g.kinds...)()
 	// The generator sees no responses, so it can only guess whether r creates a revision.
 	_, writes := r.(kv.PutRequest)
 	if !writes && kv.Grows(r) {
@@ -124,7 +124,7 @@ func (g *Generator) key() string {
 	case g.numKeys > 0 && !g.sometimes("other key"):
 		return numberedKey(g.rng("key", g.numKeys))
 	}
-	return mix.Pick(g.rng, "key", g.keys...)
+	return g.rng.Pick("key", g.keys...)
 }
 
 func (g *Generator) value() string {
@@ -135,7 +135,7 @@ func (g *Generator) value() string {
 	case g.rng("long", 16) == 15:
 		return strings.Repeat("v", g.rng("length", 800))
 	case g.sometimes("odd value"):
-		return mix.Pick(g.rng, "value", "", mix.Pick(g.rng, "key", g.keys...))
+		return g.rng.Pick("value", "", g.rng.Pick("key", g.keys...))
 	}
 	return fmt.Sprint(g.rng("value", 4))
 }
@@ -177,7 +177,7 @@ func (g *Generator) Revision() kv.Revision {
 
 func (g *Generator) leaseID() kv.LeaseID {
 	if len(g.granted) > 0 && !g.sometimes("any lease") {
-		return mix.Pick(g.rng, "lease", g.granted...)
+		return g.rng.Pick("lease", g.granted...)
 	}
 	// IDs from -2 to 5 include negative ones, and 0, which means no lease.
 	return kv.LeaseID(g.rng("lease", 8) - 2)
@@ -206,7 +206,7 @@ func (g *Generator) get() kv.Request {
 		r.Revision = g.Revision()
 	}
 	if g.rng.CoinFlip("limit") {
-		r.Limit = mix.Pick(g.rng, "limit", 1, 1, 2, 3, int64(g.rng("limit", 8+g.numKeys)), -1, math.MaxInt64)
+		r.Limit = g.rng.Pick("limit", 1, 1, 2, 3, int64(g.rng("limit", 8+g.numKeys)), -1, math.MaxInt64)
 	}
 
 	if g.rng.CoinFlip("sort") {
@@ -255,7 +255,7 @@ func (g *Generator) nestedTxn(depth int) kv.Request {
 		if depth > 0 && g.sometimes("nested") {
 			return g.nestedTxn(depth - 1)
 		}
-		return mix.Pick(g.rng, "operation", g.put, g.put, g.get, g.deletion)()
+		return g.rng.Pick("operation", g.put, g.put, g.get, g.deletion)()
 	})
 }
 
@@ -288,7 +288,7 @@ func (g *Generator) compare() kv.Compare {
 	case kv.TargetLease:
 		c.Number = int64(g.leaseID())
 	case kv.TargetCreate, kv.TargetMod:
-		c.Number = mix.Pick(g.rng, "revision", 0, int64(g.Revision()))
+		c.Number = g.rng.Pick("revision", 0, int64(g.Revision()))
 	}
 
 	if g.malformed("unknown target") {
@@ -305,9 +305,9 @@ func (g *Generator) bulkPut() kv.Request {
 	var r kv.TxnRequest
 	first := g.rng("first", g.numKeys)
 	// Modulo numKeys, a stride of numKeys-1 steps backward.
-	stride := mix.Pick(g.rng, "stride", 1, 1, 3, g.numKeys-1)
-	lease := mix.Pick(g.rng, "lease", append([]kv.LeaseID{0, 0}, g.granted...)...)
-	for i := range min(g.numKeys, mix.Pick(g.rng, "puts", kv.MaxTxnOps, 1+g.rng("puts", kv.MaxTxnOps))) {
+	stride := g.rng.Pick("stride", 1, 1, 3, g.numKeys-1)
+	lease := g.rng.Pick("lease", append([]kv.LeaseID{0, 0}, g.granted...)...)
+	for i := range min(g.numKeys, g.rng.Pick("puts", kv.MaxTxnOps, 1+g.rng("puts", kv.MaxTxnOps))) {
 		key := numberedKey((first + i*stride) % g.numKeys)
 		r.Success = append(r.Success, kv.PutRequest{Key: key, Value: fmt.Sprint(g.rng("value", 4)), Lease: lease})
 	}
@@ -342,7 +342,7 @@ func (g *Generator) atLimit() kv.Request {
 			r = kv.TxnRequest{Success: []kv.Request{r}}
 		}
 	default: // the last put may repeat a key
-		n = mix.Pick(g.rng, "puts", n, 2+g.rng("puts", 40), 2+g.rng("puts", 40), 2+g.rng("puts", 4))
+		n = g.rng.Pick("puts", n, 2+g.rng("puts", 40), 2+g.rng("puts", 40), 2+g.rng("puts", 4))
 		for i := range n - 1 {
 			r.Success = append(r.Success, kv.PutRequest{Key: numberedKey(i)})
 		}
@@ -357,9 +357,9 @@ func (g *Generator) leaseRequest() kv.Request {
 	}
 
 	// IDs from -2 to 5 collide often. They include negative ones, and 0, which asks for any.
-	r := kv.LeaseGrantRequest{ID: kv.LeaseID(g.rng("lease", 8) - 2), TTL: mix.Pick[kv.TTL](g.rng, "ttl", 1, 1, 2, 5)}
+	r := kv.LeaseGrantRequest{ID: kv.LeaseID(g.rng("lease", 8) - 2), TTL: g.rng.Pick[kv.TTL]("ttl", 1, 1, 2, 5)}
 	if g.sometimes("extreme") {
-		r.TTL = mix.Pick(g.rng, "ttl", 0, -1, kv.MaxTTL, kv.MaxTTL+1)
+		r.TTL = g.rng.Pick("ttl", 0, -1, kv.MaxTTL, kv.MaxTTL+1)
 	}
 	g.granted = append(g.granted, r.ID)
 	return r
@@ -367,7 +367,7 @@ func (g *Generator) leaseRequest() kv.Request {
 
 // LeaseUse returns a request that depends on whether a lease exists.
 func (g *Generator) LeaseUse(id kv.LeaseID) kv.Request {
-	return mix.Pick[kv.Request](g.rng, "use",
+	return g.rng.Pick[kv.Request]("use",
 		kv.LeaseKeepAliveRequest{ID: id}, kv.LeaseKeepAliveRequest{ID: id}, kv.LeaseRevokeRequest{ID: id},
 		kv.LeaseTimeToLiveRequest{ID: id}, kv.LeaseTimeToLiveRequest{ID: id, Keys: true}, kv.LeaseListRequest{},
 		kv.PutRequest{Key: g.key(), Lease: id},
@@ -376,7 +376,7 @@ func (g *Generator) LeaseUse(id kv.LeaseID) kv.Request {
 
 func (g *Generator) alarm() kv.Request {
 	return kv.AlarmRequest{
-		Action: mix.Pick(g.rng, "action", kv.ListAlarms, kv.RaiseAlarm, kv.DisarmAlarm, kv.DisarmAlarm),
+		Action: g.rng.Pick("action", kv.ListAlarms, kv.RaiseAlarm, kv.DisarmAlarm, kv.DisarmAlarm),
 		Member: uint64(1 + g.rng("member", 2)), Alarm: kv.Alarm(g.rng("alarm", 3)),
 	}
 }

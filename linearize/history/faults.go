@@ -120,9 +120,9 @@ func splitVerb(f string) (verb, subject string) {
 	if _, ok := repairVerbs[verb]; ok {
 		return verb, subject
 	}
-	if i := strings.LastIndexByte(f, '-'); i >= 0 {
-		if _, ok := repairVerbs[f[i+1:]]; ok {
-			return f[i+1:], f[:i]
+	if before, last, ok := strings.CutLast(f, "-"); ok {
+		if _, ok := repairVerbs[last]; ok {
+			return last, before
 		}
 	}
 	return verb, subject

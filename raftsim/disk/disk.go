@@ -92,15 +92,15 @@ func (d *Disk) visibleFile(name string) *file {
 
 // Append writes data at the end of a file, and creates the file if it does not exist. If the
 // disk is too full, it writes what fits and returns ErrFull.
-func (d *Disk) Append(name string, data []byte) error { return appendTo(d, name, data) }
+func (d *Disk) Append(name string, data []byte) error { return d.appendTo(name, data) }
 
 // AppendString appends data to the named file like Append, but without copying it, so that several disks can share its
 // memory.
-func (d *Disk) AppendString(name, data string) error { return appendTo(d, name, data) }
+func (d *Disk) AppendString(name, data string) error { return d.appendTo(name, data) }
 
 // appendTo appends data to the named file in d's page cache, creating the file if necessary. If the disk fills up, it
 // writes what fits and returns ErrFull.
-func appendTo[T []byte | string](d *Disk, name string, data T) (err error) {
+func (d *Disk) appendTo[T []byte | string](name string, data T) (err error) {
 	if free := d.Free(); int64(len(data)) > free {
 		data = data[:free]
 		err = ErrFull

@@ -47,7 +47,7 @@ func (b blockCodec[T, L]) Unpack(block cow.Block) []T {
 // code encodes or decodes records, depending on c, and returns them. For decoding, pass nil.
 func (b blockCodec[T, L]) code(c *codec.Coder, records []T) []T {
 	previous := new(T)
-	for i := range codec.List(c, &records) {
+	for i := range c.List(&records) {
 		b.layout.code(c, &records[i], previous)
 		previous = &records[i]
 	}
@@ -57,33 +57,33 @@ func (b blockCodec[T, L]) code(c *codec.Coder, records []T) []T {
 type opLayout struct{}
 
 func (opLayout) code(c *codec.Coder, o, previous *Op) {
-	codec.Int(c, &o.Client)
-	codec.Delta(c, &o.Call, previous.Call)
-	codec.Delta(c, &o.Return, o.Call)
+	c.Int(&o.Client)
+	c.Delta(&o.Call, previous.Call)
+	c.Delta(&o.Return, o.Call)
 	c.Request(&o.Request)
-	codec.Int(c, &o.Outcome)
+	c.Int(&o.Outcome)
 	c.Response(&o.Response)
 	c.Error(&o.Err)
 
 	c.Text(&o.Name)
-	codec.Int(c, &o.Member)
-	codec.Int(c, &o.Incarnation)
-	codec.Delta(c, &o.Called, previous.Called)
-	codec.Delta(c, &o.Returned, o.Called)
+	c.Int(&o.Member)
+	c.Int(&o.Incarnation)
+	c.Delta(&o.Called, previous.Called)
+	c.Delta(&o.Returned, o.Called)
 	c.Flag(&o.Ended)
 	c.Flag(&o.Stale)
-	codec.Int(c, &o.Retries)
-	codec.Int(c, &o.Cause)
+	c.Int(&o.Retries)
+	c.Int(&o.Cause)
 
 	// When decoding, c.If ignores its argument and returns the condition that was encoded.
 	if e := &o.Effect; c.If(*e != Effect{}) {
 		c.Flag(&e.Applied)
 		c.Flag(&e.Lost)
-		codec.Delta(c, &e.Index, previous.Effect.Index)
-		codec.Delta(c, &e.At, o.Called)
-		codec.Delta(c, &e.Step, previous.Effect.Step)
-		codec.Delta(c, &e.Revision, previous.Effect.Revision)
-		codec.Int(c, &e.ReappliedAt)
+		c.Delta(&e.Index, previous.Effect.Index)
+		c.Delta(&e.At, o.Called)
+		c.Delta(&e.Step, previous.Effect.Step)
+		c.Delta(&e.Revision, previous.Effect.Revision)
+		c.Int(&e.ReappliedAt)
 		c.ResponseLike(&e.Response, o.Response)
 	}
 }
@@ -91,11 +91,11 @@ func (opLayout) code(c *codec.Coder, o, previous *Op) {
 type appliedLayout struct{}
 
 func (appliedLayout) code(c *codec.Coder, a, previous *appliedEntry) {
-	codec.Delta(c, &a.Index, previous.Index)
-	codec.Delta(c, &a.Revision, previous.Revision)
-	codec.Delta(c, &a.Op, previous.Op)
+	c.Delta(&a.Index, previous.Index)
+	c.Delta(&a.Revision, previous.Revision)
+	c.Delta(&a.Op, previous.Op)
 	c.Flag(&a.Changed)
-	codec.Delta(c, &a.logicalTime, previous.logicalTime)
+	c.Delta(&a.logicalTime, previous.logicalTime)
 	if c.If(a.Request != nil) {
 		c.Request(&a.Request)
 	}
@@ -103,39 +103,39 @@ func (appliedLayout) code(c *codec.Coder, a, previous *appliedEntry) {
 
 type opIndexLayout struct{}
 
-func (opIndexLayout) code(c *codec.Coder, op, previous *int32) { codec.Delta(c, op, *previous) }
+func (opIndexLayout) code(c *codec.Coder, op, previous *int32) { c.Delta(op, *previous) }
 
 type endLayout struct{}
 
 func (endLayout) code(c *codec.Coder, e, previous *End) {
-	codec.Int(c, &e.LogicalTime)
-	codec.Delta(c, &e.Op, previous.Op)
-	codec.Int(c, &e.Stream)
+	c.Int(&e.LogicalTime)
+	c.Delta(&e.Op, previous.Op)
+	c.Int(&e.Stream)
 }
 
 type expiryLayout struct{}
 
 func (expiryLayout) code(c *codec.Coder, e, _ *LeaseExpiry) {
-	codec.Int(c, &e.Lease)
-	codec.Int(c, &e.Index)
-	codec.Int(c, &e.At)
+	c.Int(&e.Lease)
+	c.Int(&e.Index)
+	c.Int(&e.At)
 }
 
 type streamLayout struct{}
 
 func (streamLayout) code(c *codec.Coder, s, _ *WatchStream) {
-	codec.Int(c, &s.Client)
+	c.Int(&s.Client)
 	c.Text(&s.Name)
-	codec.Int(c, &s.Member)
-	codec.Int(c, &s.Next)
-	codec.Int(c, &s.Opened)
-	codec.Int(c, &s.Closed)
-	codec.Int(c, &s.Cause)
+	c.Int(&s.Member)
+	c.Int(&s.Next)
+	c.Int(&s.Opened)
+	c.Int(&s.Closed)
+	c.Int(&s.Cause)
 
 	r := &s.Create
 	c.Span(&r.Span)
-	codec.Int(c, &r.ID)
-	codec.Int(c, &r.Start)
+	c.Int(&r.ID)
+	c.Int(&r.Start)
 	c.Flag(&r.PrevKV)
 	c.Flag(&r.Fragment)
 	c.Flag(&r.ProgressNotify)
@@ -146,16 +146,16 @@ func (streamLayout) code(c *codec.Coder, s, _ *WatchStream) {
 type deliveryLayout struct{}
 
 func (deliveryLayout) code(c *codec.Coder, d, _ *Delivery) {
-	codec.Int(c, &d.Client)
-	codec.Int(c, &d.Stream)
-	codec.Int(c, &d.Member)
-	codec.Int(c, &d.LogicalTime)
-	codec.Int(c, &d.At)
+	c.Int(&d.Client)
+	c.Int(&d.Stream)
+	c.Int(&d.Member)
+	c.Int(&d.LogicalTime)
+	c.Int(&d.At)
 
 	r := &d.Response
-	codec.Int(c, &r.ID)
-	codec.Int(c, &r.Revision)
-	codec.Int(c, &r.CompactRevision)
+	c.Int(&r.ID)
+	c.Int(&r.Revision)
+	c.Int(&r.CompactRevision)
 	c.Flag(&r.Created)
 	c.Flag(&r.Canceled)
 	c.Flag(&r.Fragment)

@@ -176,7 +176,7 @@ func parseAtStatement(r *parser) (string, error) {
 	sc := r.sc
 	l := r.line
 	var err error
-	if l.at, err = parseWord(r, "a time", sc.parseTime); err != nil {
+	if l.at, err = r.parseWord("a time", sc.parseTime); err != nil {
 		return "", err
 	}
 	if l.at < sc.lastTime {
@@ -211,7 +211,7 @@ func (d parsedAction) formatAt(at unit.Time) string { return d.statementAt(at).T
 
 // parseRunStatement reads the rest of `run TIME`, which sets the virtual duration of the run.
 func parseRunStatement(r *parser) (text string, err error) {
-	r.sc.length, err = parseWord(r, "how long to run, such as 20s", r.sc.parseTime)
+	r.sc.length, err = r.parseWord("how long to run, such as 20s", r.sc.parseTime)
 	if err == nil && r.sc.length == 0 {
 		err = errors.New("expected more than 0")
 	}

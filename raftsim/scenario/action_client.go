@@ -24,7 +24,7 @@ func (s *Scenario) parseClientName(name string) (string, error) {
 
 // clientName reads the name of one of the scenario's clients.
 func (r *parser) clientName() (string, error) {
-	return parseWord(r, "a client's name", r.sc.parseClientName)
+	return r.parseWord("a client's name", r.sc.parseClientName)
 }
 
 // parseInvoke reads the rest of the action `client NAME[@MEMBER] [CALLER] COMMAND`. MEMBER defaults to the leader.
@@ -106,7 +106,7 @@ func parseRequestFault(r *parser, fault action.DeliveryFault, onResponse bool) (
 
 	if fault == action.Delay {
 		if _, err = r.Choice("word", "by"); err == nil {
-			a.By, err = parseWord(r, "a time such as 20ms", unit.ParseTime)
+			a.By, err = r.parseWord("a time such as 20ms", unit.ParseTime)
 		}
 	}
 	return a, err

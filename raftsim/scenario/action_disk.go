@@ -59,7 +59,7 @@ func parseDiskFull(r *parser, member action.Target) (action.Action, error) {
 	if r.Accept(action.Unlimited) {
 		return action.FillDisk{Member: member, Bytes: -1}, nil
 	}
-	bytes, err := parseWord(r, "the free space, such as 4KiB, or "+action.Unlimited, unit.ParseSize)
+	bytes, err := r.parseWord("the free space, such as 4KiB, or "+action.Unlimited, unit.ParseSize)
 	return action.FillDisk{Member: member, Bytes: bytes}, err
 }
 

@@ -71,7 +71,7 @@ func parsePause(r *parser) (action.Action, error) {
 	if err != nil {
 		return nil, err
 	}
-	t, err := parseWord(r, "a duration", unit.ParsePositiveTime)
+	t, err := r.parseWord("a duration", unit.ParsePositiveTime)
 	return action.PauseClient{Client: name, For: t}, err
 }
 
@@ -99,11 +99,11 @@ func parseClock(r *parser) (action.Action, error) {
 	}
 
 	if what == "rate" {
-		rate, err := parseWord(r, "a rate such as +100ppm", unit.ParseRate)
+		rate, err := r.parseWord("a rate such as +100ppm", unit.ParseRate)
 		return action.ClockRate{Member: member, Rate: rate}, err
 	}
 
-	by, err := parseWord(r, "a shift such as +20ms", unit.ParseSignedTime)
+	by, err := r.parseWord("a shift such as +20ms", unit.ParseSignedTime)
 	if what == "wall" {
 		return action.SetWallClock{Member: member, By: by}, err
 	}
@@ -113,9 +113,9 @@ func parseClock(r *parser) (action.Action, error) {
 // parseSettle reads the rest of the action `settle TIME [drain-after TIME]`.
 func parseSettle(r *parser) (_ action.Action, err error) {
 	var a action.Settle
-	a.Within, err = parseWord(r, "a time limit such as 5s", unit.ParsePositiveTime)
+	a.Within, err = r.parseWord("a time limit such as 5s", unit.ParsePositiveTime)
 	if err == nil && r.Accept("drain-after") {
-		a.DrainAfter, err = parseWord(r, "a time such as 1s", unit.ParsePositiveTime)
+		a.DrainAfter, err = r.parseWord("a time such as 1s", unit.ParsePositiveTime)
 	}
 	return a, err
 }
@@ -168,7 +168,7 @@ func (r *parser) changedMember(isNew bool) (action.Target, error) {
 	if !isNew {
 		return r.member()
 	}
-	t, err := parseWord(r, "a new member", parseMemberID)
+	t, err := r.parseWord("a new member", parseMemberID)
 	if err == nil && int(t) <= r.sc.config.Members {
 		err = fmt.Errorf("%v is one of the initial members: expected a new member from S%d to S%d",
 			t, r.sc.config.Members+1, action.MaxIDs)

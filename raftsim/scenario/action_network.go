@@ -55,7 +55,7 @@ func parseHealAction(r *parser) (action.Action, error) {
 
 // parseFlap reads the rest of the action `flap PERIOD GROUPS`, a partition that repeatedly forms and heals.
 func parseFlap(r *parser) (action.Action, error) {
-	period, err := parseWord(r, "a period such as 500ms", unit.ParseTime)
+	period, err := r.parseWord("a period such as 500ms", unit.ParseTime)
 	if err == nil && period < unit.Millisecond {
 		err = fmt.Errorf("a period of %v is shorter than %v", period, unit.Millisecond)
 	}
@@ -133,7 +133,7 @@ func messageFaultParser(fault action.DeliveryFault) func(*parser) (action.Action
 			return a, err
 		}
 		if _, err = r.Choice("word", "by"); err == nil {
-			a.By, err = parseWord(r, "a time such as 20ms", unit.ParseTime)
+			a.By, err = r.parseWord("a time such as 20ms", unit.ParseTime)
 		}
 		return a, err
 	}
@@ -149,6 +149,6 @@ func parseMessage(r *parser, errorHint string) (action.MessageName, error) {
 	if err != nil {
 		return name, err
 	}
-	name.Kind, err = parseEnum(r, "message", raft.MessageKinds())
+	name.Kind, err = r.parseEnum("message", raft.MessageKinds())
 	return name, err
 }

@@ -220,13 +220,13 @@ var latencyShapes = []random.Shape{random.Uniform, random.Normal, random.HeavyTa
 
 // parseLatency reads a range such as 1ms..5ms, and an optional distribution.
 func parseLatency(r *parser) (l action.Latency, err error) {
-	if l.Range, err = parseWord(r, "a time such as 5ms, or 1ms..5ms", unit.ParseRange); err != nil {
+	if l.Range, err = r.parseWord("a time such as 5ms, or 1ms..5ms", unit.ParseRange); err != nil {
 		return l, err
 	}
 
 	// A word that resembles no shape is the next setting.
 	if syntax.Nearest(r.Peek(), syntax.Names(latencyShapes)) != "" {
-		l.Shape, err = parseEnum(r, "shape", latencyShapes)
+		l.Shape, err = r.parseEnum("shape", latencyShapes)
 	}
 	if err == nil && l.Min < action.MinLatency {
 		err = fmt.Errorf("expected a latency of at least %v", action.MinLatency)

@@ -15,7 +15,7 @@ import (
 )
 
 // findWorkload returns the first client workload of type W in sc that satisfies predicate, or nil if none does.
-func findWorkload[W any](sc *Scenario, predicate func(*W) bool) *W {
+func (sc *Scenario) findWorkload[W any](predicate func(*W) bool) *W {
 	for i := range sc.config.Clients {
 		if w, ok := any(sc.config.Clients[i].Workload).(*W); ok && predicate(w) {
 			return w
@@ -27,7 +27,7 @@ func findWorkload[W any](sc *Scenario, predicate func(*W) bool) *W {
 // parseExpectIncrements reads the rest of `expect increments KEY`: no increment of that counter is lost or duplicated.
 func parseExpectIncrements(r *parser) (expectation, error) {
 	key, err := r.NonEmpty("the counter's key")
-	if err == nil && findWorkload(r.sc, func(w *workload.CASCounter) bool { return w.Key == key }) == nil {
+	if err == nil && r.sc.findWorkload(func(w *workload.CASCounter) bool { return w.Key == key }) == nil {
 		err = fmt.Errorf("no client increments %s", syntax.Quote(key))
 	}
 	return expectation{kv.Quote(key), func(run *Result) finding {
@@ -51,7 +51,7 @@ func (c Counter) addsUp() bool {
 // parseExpectBank reads the rest of `expect bank PREFIX`: every read of all accounts must find the initial total.
 func parseExpectBank(r *parser) (expectation, error) {
 	prefix, err := r.NonEmpty("the prefix of the accounts")
-	bank := findWorkload(r.sc, func(w *workload.Bank) bool { return w.Prefix == prefix })
+	bank := r.sc.findWorkload(func(w *workload.Bank) bool { return w.Prefix == prefix })
 	if err == nil && bank == nil {
 		err = fmt.Errorf("no bank client uses the prefix %s", syntax.Quote(prefix))
 	}
@@ -74,7 +74,7 @@ func parseExpectStaleWrites(r *parser) (expectation, error) {
 	if err != nil {
 		return expectation{}, err
 	}
-	lock := findWorkload(r.sc, func(w *workload.Lock) bool { return w.Key == key })
+	lock := r.sc.findWorkload(func(w *workload.Lock) bool { return w.Key == key })
 	if lock == nil {
 		return expectation{}, fmt.Errorf("no client takes the lock %s", syntax.Quote(key))
 	}
@@ -107,7 +107,7 @@ func parseExpectResponse(r *parser) (expectation, error) {
 	if err != nil {
 		return expectation{}, err
 	}
-	request, err := parseWord(r, "a command in quotes, such as 'get k'", parseQuotedCommand)
+	request, err := r.parseWord("a command in quotes, such as 'get k'", parseQuotedCommand)
 	if err != nil {
 		return expectation{}, err
 	}

@@ -159,7 +159,7 @@ func parseGoalStep(r *parser) (s goalStep, err error) {
 	}
 
 	if r.Accept("for") {
-		s.minDuration, err = parseWord(r, "a duration such as 500ms", unit.ParsePositiveTime)
+		s.minDuration, err = r.parseWord("a duration such as 500ms", unit.ParsePositiveTime)
 	}
 	return s, err
 }

@@ -31,7 +31,7 @@ func parseMemberID(text string) (action.Target, error) {
 }
 
 // member reads the name of one of the scenario's members, such as S1, or the word `leader`.
-func (r *parser) member() (action.Target, error) { return parseWord(r, "a member", r.sc.parseMember) }
+func (r *parser) member() (action.Target, error) { return r.parseWord("a member", r.sc.parseMember) }
 
 // members reads one or more distinct member names, up to the end of the line or one of stopWords.
 func (r *parser) members(stopWords ...string) ([]action.Target, error) {
@@ -51,7 +51,7 @@ func (r *parser) members(stopWords ...string) ([]action.Target, error) {
 
 // numberedMember reads a member name such as S1. Unlike parser.member, it rejects the word `leader`.
 func (r *parser) numberedMember() (action.Target, error) {
-	return parseWord(r, "a member", func(text string) (action.Target, error) {
+	return r.parseWord("a member", func(text string) (action.Target, error) {
 		t, err := r.sc.parseMember(text)
 		if err == nil && t == action.Leader {
 			err = fmt.Errorf("expected a member's name such as S1, found %s", syntax.Quote(text))

@@ -44,7 +44,7 @@ func newParser(sc *Scenario, words []syntax.Word, end int) *parser {
 }
 
 // parseWord converts the next word with parse. If there is none, the error says "expected " + errorHint.
-func parseWord[T any](r *parser, errorHint string, parse func(string) (T, error)) (T, error) {
+func (r *parser) parseWord[T any](errorHint string, parse func(string) (T, error)) (T, error) {
 	text, err := r.Next(errorHint)
 	if err != nil {
 		var none T
@@ -64,7 +64,7 @@ func keywordsOf[T any](table []keywordParser[T]) []string {
 }
 
 // parseEnum reads the name of one of values. kind describes it in errors.
-func parseEnum[T fmt.Stringer](r *parser, kind string, values []T) (value T, err error) {
+func (r *parser) parseEnum[T fmt.Stringer](kind string, values []T) (value T, err error) {
 	names := syntax.Names(values)
 	name, err := r.Choice(kind, names...)
 	if err != nil {

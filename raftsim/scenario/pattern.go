@@ -94,5 +94,5 @@ func (a countRange) contains(n int) bool { return a.min <= n && n <= a.max }
 
 // countRange reads a count or a range of counts, such as `2`, `1..3` or `2..`.
 func (r *parser) countRange() (countRange, error) {
-	return parseWord(r, "how many, such as 2, 1..3, or 2..", parseCountRange)
+	return r.parseWord("how many, such as 2, 1..3, or 2..", parseCountRange)
 }

@@ -14,7 +14,7 @@ import (
 // parsePinStatement reads the rest of `pin KIND … VALUE`, which fixes one random choice, such as a message's latency.
 func parsePinStatement(r *parser) (text string, err error) {
 	var p random.Choice
-	if p.Key.Purpose, err = parseEnum(r, "kind of choice", random.Purposes()); err != nil {
+	if p.Key.Purpose, err = r.parseEnum("kind of choice", random.Purposes()); err != nil {
 		return "", err
 	}
 
@@ -27,7 +27,7 @@ func parsePinStatement(r *parser) (text string, err error) {
 		p.Key.Kind = name.Kind
 	case random.PerMember:
 		var t action.Target
-		t, err = parseWord(r, "a member", parseMemberID)
+		t, err = r.parseWord("a member", parseMemberID)
 		p.Key.From = uint16(t)
 	default:
 		var n int64
@@ -39,7 +39,7 @@ func parsePinStatement(r *parser) (text string, err error) {
 		p.Key.Term, p.Key.Ordinal, err = parseOrdinal(r)
 	}
 	if err == nil {
-		p.Value, err = parseWord(r, "a number for the outcome, where 0 is the most harmless", parseUint64)
+		p.Value, err = r.parseWord("a number for the outcome, where 0 is the most harmless", parseUint64)
 	}
 	if err != nil {
 		return "", err

@@ -34,7 +34,7 @@ func newSetting[T comparable](name string, read func(*parser) (T, error), format
 func wordSetting[T comparable](
 	name, errorHint string, parse func(string) (T, error), format func(T) string, field *T,
 ) setting {
-	return newSetting(name, func(r *parser) (T, error) { return parseWord(r, errorHint, parse) }, format, field)
+	return newSetting(name, func(r *parser) (T, error) { return r.parseWord(errorHint, parse) }, format, field)
 }
 
 func rangeSetting(name string, field *unit.Range) setting {

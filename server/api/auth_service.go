@@ -49,35 +49,35 @@ func (s *service) AuthStatus(ctx context.Context, _ *pb.AuthStatusRequest) (*pb.
 // authChanges returns the methods that only translate a change of users or roles.
 func (s *service) authChanges() []method {
 	return []method{
-		authChange(s, "AuthEnable", func(*pb.AuthEnableRequest) kv.AuthRequest {
+		s.authChange("AuthEnable", func(*pb.AuthEnableRequest) kv.AuthRequest {
 			return kv.AuthRequest{Action: kv.AuthEnable}
 		}),
-		authChange(s, "AuthDisable", func(*pb.AuthDisableRequest) kv.AuthRequest {
+		s.authChange("AuthDisable", func(*pb.AuthDisableRequest) kv.AuthRequest {
 			return kv.AuthRequest{Action: kv.AuthDisable}
 		}),
-		authChange(s, "UserDelete", func(r *pb.AuthUserDeleteRequest) kv.AuthRequest {
+		s.authChange("UserDelete", func(r *pb.AuthUserDeleteRequest) kv.AuthRequest {
 			return kv.AuthRequest{Action: kv.UserDelete, User: r.Name}
 		}),
-		authChange(s, "UserGrantRole", func(r *pb.AuthUserGrantRoleRequest) kv.AuthRequest {
+		s.authChange("UserGrantRole", func(r *pb.AuthUserGrantRoleRequest) kv.AuthRequest {
 			return kv.AuthRequest{Action: kv.UserGrantRole, User: r.User, Role: r.Role}
 		}),
-		authChange(s, "UserRevokeRole", func(r *pb.AuthUserRevokeRoleRequest) kv.AuthRequest {
+		s.authChange("UserRevokeRole", func(r *pb.AuthUserRevokeRoleRequest) kv.AuthRequest {
 			return kv.AuthRequest{Action: kv.UserRevokeRole, User: r.Name, Role: r.Role}
 		}),
-		authChange(s, "RoleAdd", func(r *pb.AuthRoleAddRequest) kv.AuthRequest {
+		s.authChange("RoleAdd", func(r *pb.AuthRoleAddRequest) kv.AuthRequest {
 			return kv.AuthRequest{Action: kv.RoleAdd, Role: r.Name}
 		}),
-		authChange(s, "RoleDelete", func(r *pb.AuthRoleDeleteRequest) kv.AuthRequest {
+		s.authChange("RoleDelete", func(r *pb.AuthRoleDeleteRequest) kv.AuthRequest {
 			return kv.AuthRequest{Action: kv.RoleDelete, Role: r.Role}
 		}),
-		authChange(s, "RoleRevokePermission", func(r *pb.AuthRoleRevokePermissionRequest) kv.AuthRequest {
+		s.authChange("RoleRevokePermission", func(r *pb.AuthRoleRevokePermissionRequest) kv.AuthRequest {
 			p := kv.Permission{Span: spanFromWire(r.Key, r.RangeEnd)}
 			return kv.AuthRequest{Action: kv.RoleRevokePermission, Role: r.Role, Permission: p}
 		}),
 	}
 }
 
-func authChange[Q any](s *service, name string, translate func(*Q) kv.AuthRequest) method {
+func (s *service) authChange[Q any](name string, translate func(*Q) kv.AuthRequest) method {
 	return unary(name, func(ctx context.Context, r *Q) (*authChanged, error) { return s.changeAuth(ctx, translate(r)) })
 }
 

@@ -75,17 +75,17 @@ func (s *service) methods() (all []method) {
 	}
 
 	add("etcdserverpb.KV", anybody,
-		translated[pb.RangeRequest](s, "Range"), translated[pb.PutRequest](s, "Put"),
-		translated[pb.DeleteRangeRequest](s, "DeleteRange"), translated[pb.TxnRequest](s, "Txn"),
+		s.translated[pb.RangeRequest]("Range"), s.translated[pb.PutRequest]("Put"),
+		s.translated[pb.DeleteRangeRequest]("DeleteRange"), s.translated[pb.TxnRequest]("Txn"),
 		unary("Compact", s.Compact), method{name: "RangeStream", stream: s.rangeStream})
 	add("etcdserverpb.Watch", anybody, bidiStream[pb.WatchRequest, pb.WatchResponse]("Watch", s.Watch))
 	add("etcdserverpb.Lease", anybody,
-		translated[pb.LeaseGrantRequest](s, "LeaseGrant"), translated[pb.LeaseRevokeRequest](s, "LeaseRevoke"),
-		translated[pb.LeaseTimeToLiveRequest](s, "LeaseTimeToLive"),
-		translated[pb.LeaseLeasesRequest](s, "LeaseLeases"),
+		s.translated[pb.LeaseGrantRequest]("LeaseGrant"), s.translated[pb.LeaseRevokeRequest]("LeaseRevoke"),
+		s.translated[pb.LeaseTimeToLiveRequest]("LeaseTimeToLive"),
+		s.translated[pb.LeaseLeasesRequest]("LeaseLeases"),
 		bidiStream[pb.LeaseKeepAliveRequest, pb.LeaseKeepAliveResponse]("LeaseKeepAlive", s.LeaseKeepAlive))
 
-	add("etcdserverpb.Maintenance", anyUser, translated[pb.AlarmRequest](s, "Alarm"), unary("Status", s.Status))
+	add("etcdserverpb.Maintenance", anyUser, s.translated[pb.AlarmRequest]("Alarm"), unary("Status", s.Status))
 	add("etcdserverpb.Maintenance", rootOnly,
 		unary("Defragment", s.Defragment), unary("MoveLeader", s.MoveLeader), unary("Downgrade", s.Downgrade),
 		unary("Hash", s.Hash).with(clones), unary("HashKV", s.HashKV).with(clones),
@@ -126,7 +126,7 @@ func (m method) with(t trait) method {
 }
 
 // translated describes a method whose request, of type Q, is one of package kv in etcd's form.
-func translated[Q any](s *service, name string) method {
+func (s *service) translated[Q any](name string) method {
 	return method{name: name, newRequest: func() any { return new(Q) }, unary: s.execute}
 }
 

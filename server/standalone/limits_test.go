@@ -435,22 +435,19 @@ func TestStallDoesNotExpireLeases(t *testing.T) {
 			do(t, n, kv.PutRequest{Key: key, Lease: kv.LeaseID(1 + id)})
 		}
 
-		time.Sleep(3 * time.Second)
-		synctest.Wait()
+		synctest.Sleep(3 * time.Second)
 		n.locked(func() { n.startTime = n.startTime.Add(-time.Minute) }) // a minute passes without a step
 		time.Sleep(time.Second)
 		if r := do(t, n, kv.LeaseKeepAliveRequest{ID: 1}).(kv.LeaseKeepAliveResponse); r.TTL != 5 {
 			t.Errorf("the keep-alive after the stall returned the TTL %d", r.TTL)
 		}
 
-		time.Sleep(5*time.Second - 1)
-		synctest.Wait()
+		synctest.Sleep(5*time.Second - 1)
 		if count(t, n, "renewed") != 1 || count(t, n, "abandoned") != 0 {
 			t.Error("only the abandoned lease should have expired")
 		}
 
-		time.Sleep(2 * time.Nanosecond)
-		synctest.Wait()
+		synctest.Sleep(2 * time.Nanosecond)
 		if count(t, n, "renewed") != 0 {
 			t.Error("the renewed lease did not expire on time")
 		}

@@ -103,8 +103,7 @@ func TestLaterRecordsShareASync(t *testing.T) {
 			synctest.Wait()
 			disk.counts = nil
 			disk.syncGate <- struct{}{}
-			time.Sleep(syncMarkerDelay) // the storage goroutine now waits in Mark
-			synctest.Wait()
+			synctest.Sleep(syncMarkerDelay) // the storage goroutine now waits in Mark
 			var clients sync.WaitGroup
 			for _, key := range []string{"a", "b", "c"} {
 				clients.Go(func() { put(t, n, key, "counted") })

@@ -197,7 +197,7 @@ func (v *Verdict) nextCase(rng mix.Source) (fuzz.Case, fuzz.Observer) {
 	run := v.Runs
 	members := 3
 	if run > 150 {
-		members = mix.Pick(rng, "members", 3, 3, 3, 4, 5)
+		members = rng.Pick("members", 3, 3, 3, 4, 5)
 	}
 	if v.Rule.Name == "quorum" && len(v.Differences) > 0 { // in clusters of other sizes, it is the paper's rule
 		size := v.Differences[rng("difference", min(len(v.Differences), 1+run/100))][1]

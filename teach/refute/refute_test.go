@@ -115,7 +115,7 @@ func randomExpression(rng mix.Source, r *rule.Rule, result rule.Type, depth int)
 				leaves = append(leaves, v.Name, v.Name, v.Name)
 			}
 		}
-		return mix.Pick(rng, "leaf", leaves...)
+		return rng.Pick("leaf", leaves...)
 	}
 
 	a := part(result)
@@ -125,14 +125,14 @@ func randomExpression(rng mix.Source, r *rule.Rule, result rule.Type, depth int)
 	case rng("conditional", 8) == 0:
 		return fmt.Sprintf("(%s ? %s : %s)", part(rule.Condition), a, b)
 	case result == rule.Number:
-		return fmt.Sprintf(mix.Pick(rng, "operator",
+		return fmt.Sprintf(rng.Pick("operator",
 			"(%s+%s)", "(%s-%s)", "(%s*%s)", "(%s/%s)", "(%s%%%s)", "min(%s,%s)", "max(%s,%s)"), a, b)
 	case rng.OneInThree("logic"):
-		return fmt.Sprintf(mix.Pick(rng, "operator", "(%s&&%s)", "(%s||%s)", "!(%s||%s)"), a, b)
+		return fmt.Sprintf(rng.Pick("operator", "(%s&&%s)", "(%s||%s)", "!(%s||%s)"), a, b)
 	case compared == rule.Member:
-		return "(" + part(compared) + mix.Pick(rng, "operator", "==", "!=") + part(compared) + ")"
+		return "(" + part(compared) + rng.Pick("operator", "==", "!=") + part(compared) + ")"
 	}
-	return "(" + part(compared) + mix.Pick(rng, "operator", "==", "!=", "<", "<=", ">", ">=") + part(compared) + ")"
+	return "(" + part(compared) + rng.Pick("operator", "==", "!=", "<", "<=", ">", ">=") + part(compared) + ")"
 }
 
 // Whatever an expression does to the members, its runs end, and the only impossible state has a sentence.

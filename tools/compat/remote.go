@@ -80,8 +80,7 @@ func (r *Remote) Do(step Step) (Outcome, error) {
 		return o, fmt.Errorf("%s: %w", step, err)
 	}
 
-	time.Sleep(stepInterval)
-	synctest.Wait()
+	synctest.Sleep(stepInterval)
 	for n, stream := range r.streams {
 		for len(stream.received) > 0 {
 			o.deliver(n, <-stream.received)

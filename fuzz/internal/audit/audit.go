@@ -131,11 +131,11 @@ func (a *auditor) choose(n int) int { return a.state.IntN(n) }
 func (a *auditor) oneIn(n int) bool { return a.choose(n) == 0 }
 
 // pick returns one of the options at random.
-func pick[T any](a *auditor, options ...T) T { return options[a.choose(len(options))] }
+func (a *auditor) pick[T any](options ...T) T { return options[a.choose(len(options))] }
 
 // limit returns a limit from 1 up, or 0 for the default.
 func (a *auditor) limit(usual int) int {
-	return pick(a, 0, 1+a.choose(4), 1+a.choose(usual), 1+a.choose(usual))
+	return a.pick(0, 1+a.choose(4), 1+a.choose(usual), 1+a.choose(usual))
 }
 
 // failf ends the replay, like testing.T.Fatalf.
@@ -179,7 +179,7 @@ func (a *auditor) damage(b []byte) []byte {
 
 	switch a.choose(8) {
 	case 0, 1: // a byte is off by one
-		damaged = append(damaged, pick(a, b[i]-1, b[i]+1))
+		damaged = append(damaged, a.pick(b[i]-1, b[i]+1))
 		rest = rest[1:]
 	case 2, 3: // a byte is replaced
 		damaged = append(damaged, byte(a.choose(7)+a.choose(2)*a.choose(9)))

@@ -45,7 +45,7 @@ func (a *auditor) replayMachine(requests []kv.Request, config machine.Config) {
 	config.Budget = a.limit(16 << a.choose(8))
 	config.Lease.MinTTL = kv.TTL(1 + a.choose(3))
 	// A negative quota means no limit, and 0 the default.
-	config.Quota = pick(a, -1, 0, 0, int64(1+a.choose(512<<a.choose(8))))
+	config.Quota = a.pick(-1, 0, 0, int64(1+a.choose(512<<a.choose(8))))
 	if a.oneIn(2) {
 		config.User = new(counter)
 	}

@@ -76,7 +76,7 @@ func (a *auditor) replayWatches(requests []kv.Request, config machine.Config) {
 	}
 
 	config.Budget = a.limit(64)
-	config.Watch.MaxWatchers = pick(a, 0, 0, 1+a.choose(30), 1000+a.choose(2000))
+	config.Watch.MaxWatchers = a.pick(0, 0, 1+a.choose(30), 1000+a.choose(2000))
 	config.Watch.Buffer = a.limit(4000 * scale * pause)
 	config.Watch.TotalBuffer = a.limit(8000 * scale * pause)
 	if a.oneIn(4) {

@@ -152,7 +152,7 @@ func (m *monitor) checkRequests(r *replica.Replica, in replica.Input, e *replica
 	})
 
 	// They are the newest submissions, in the same order.
-	expect(m, requests, "passes %d client requests to Raft, but %d are ready for it", c.added, len(passed))
+	m.expect(requests, "passes %d client requests to Raft, but %d are ready for it", c.added, len(passed))
 	for i := 0; i < len(passed) && m.violation == nil; i++ {
 		s := &c.submitted[len(c.submitted)-len(passed)+i]
 		s.ticket = passed[i].Ticket
@@ -321,7 +321,7 @@ func (r *responses) settle(s *submission, member *replica.Replica, appliedTerm r
 		_, ok := r.take(s.ticket)
 		r.m.expectAction(requests, "respond to a completed membership change", ok || s.unknown, true)
 	case complete:
-		expect(r.m, requests, "reports index %d for entry %d", r.expectResult(s.ticket).Index, s.index)
+		r.m.expect(requests, "reports index %d for entry %d", r.expectResult(s.ticket).Index, s.index)
 	case s.isRead || appliedTerm <= s.term:
 		// A proposal can still be committed until an entry of a later term is applied.
 		return false

@@ -39,7 +39,7 @@ func (m *monitor) checkDisk() {
 	d := &m.disk
 	a := &m.after
 	if in, ok := m.in.(raft.Written); ok {
-		expect(m, durability, "is told that write %d is durable, but its sync covered the writes up to %d",
+		m.expect(durability, "is told that write %d is durable, but its sync covered the writes up to %d",
 			in.Number, d.syncing)
 		d.durable = in.Number
 		for len(d.pending) > 0 && d.pending[0].number <= d.durable {
@@ -52,10 +52,10 @@ func (m *monitor) checkDisk() {
 	for _, w := range m.out.Writes {
 		m.recordWrite(w)
 	}
-	expect(m, durability, "has written %+v, but is at %+v", d.written, raft.TermVote{Term: a.Term, Vote: a.Vote})
-	expect(m, durability, "has written its log up to %v, but in memory it ends at %v", d.last, a.Last)
-	expect(m, durability, "has written that its lost entries ended at %v, but in memory has %v", d.lost, a.Lost)
-	expect(m, durability, "takes its log for durable up to index %d, but it is synced up to %d", a.Durable, d.index)
+	m.expect(durability, "has written %+v, but is at %+v", d.written, raft.TermVote{Term: a.Term, Vote: a.Vote})
+	m.expect(durability, "has written its log up to %v, but in memory it ends at %v", d.last, a.Last)
+	m.expect(durability, "has written that its lost entries ended at %v, but in memory has %v", d.lost, a.Lost)
+	m.expect(durability, "takes its log for durable up to index %d, but it is synced up to %d", a.Durable, d.index)
 	m.checkRecovery()
 
 	for _, s := range m.out.Sends {
@@ -86,7 +86,7 @@ func (m *monitor) recordWrite(w raft.Write) {
 		d.written = r
 		d.termWrite = w.Number
 	case *raft.Append:
-		expect(m, durability, "writes entries from index %d on, but the next free index is %d",
+		m.expect(durability, "writes entries from index %d on, but the next free index is %d",
 			r.Entries[0].Index, d.last.Index+1)
 		d.last = r.Entries[len(r.Entries)-1].Position()
 		d.pending = append(d.pending, entriesWrite{w.Number, d.last.Index})
@@ -158,7 +158,7 @@ func (m *monitor) checkSync(in replica.Input, e *replica.Effects) {
 	d := &m.disk
 	_, synced := in.(replica.Synced)
 	if synced && d.isSyncing {
-		expect(m, durability, "tells Raft that write %d is durable, but has synced write %d", d.durable, d.syncing)
+		m.expect(durability, "tells Raft that write %d is durable, but has synced write %d", d.durable, d.syncing)
 		trims := d.baseWrite > 0 && d.baseWrite <= d.durable
 		if trims {
 			d.baseWrite = 0

@@ -49,15 +49,15 @@ func (m *monitor) checkElection() {
 		if options.LeaseRead {
 			e.leaseUntil = e.stickyUntil
 		}
-		expect(m, messages, "stays a %v, but the leader of its term makes it a %v", a.Role, raft.Follower)
-		expect(m, messages, "takes S%d for the leader (S0 means none), although S%d is", a.Leader, m.from)
+		m.expect(messages, "stays a %v, but the leader of its term makes it a %v", a.Role, raft.Follower)
+		m.expect(messages, "takes S%d for the leader (S0 means none), although S%d is", a.Leader, m.from)
 	}
 	reset = m.checkVote(term) || reset
 
 	won := term == b.Term && m.countVote()
 	if a.Role == raft.Leader {
 		m.expectAction(messages, "become the leader with the votes that it has", b.Role != raft.Leader, won)
-		expect(m, messages, "is in term %d, but must be in term %d", a.Term, term)
+		m.expect(messages, "is in term %d, but must be in term %d", a.Term, term)
 		return
 	}
 	if won && b.Role == raft.Candidate {
@@ -121,8 +121,8 @@ func (m *monitor) checkVote(term raft.Term) (granted bool) {
 	case *raft.RequestVote:
 		// The member has not adopted the candidate's term, so it is disregarding the candidate.
 		if x.Term > term {
-			_, n := sent[*raft.RequestVoteReply](m, m.from)
-			expect(m, messages, "sends %d replies instead of %d to a candidate, though it has a live leader", n, 0)
+			_, n := m.sent[*raft.RequestVoteReply](m.from)
+			m.expect(messages, "sends %d replies instead of %d to a candidate, though it has a live leader", n, 0)
 			return false
 		}
 
@@ -131,7 +131,7 @@ func (m *monitor) checkVote(term raft.Term) (granted bool) {
 		granted = x.Term == term && hasFreeVote && !isBoundByLease && isUpToDate(x.Last)
 		expectMessage(m, m.from, raft.RequestVoteReply{Term: term, Granted: granted})
 		if granted {
-			expect(m, durability, "records a vote for S%d (S0 means none), but grants it to S%d", m.after.Vote, m.from)
+			m.expect(durability, "records a vote for S%d (S0 means none), but grants it to S%d", m.after.Vote, m.from)
 		}
 	}
 	return granted
@@ -195,9 +195,9 @@ func (m *monitor) checkCampaign(term raft.Term, binding, transfer bool) {
 		e.voteWrite = m.disk.termWrite
 	}
 
-	expect(m, timers, "is a %v, but must start an election as a %v", a.Role, role)
-	expect(m, messages, "is in term %d, but must be in term %d", a.Term, term)
-	expect(m, messages, "campaigns, and takes S%d for the leader instead of S%d (none)", a.Leader, 0)
+	m.expect(timers, "is a %v, but must start an election as a %v", a.Role, role)
+	m.expect(messages, "is in term %d, but must be in term %d", a.Term, term)
+	m.expect(messages, "campaigns, and takes S%d for the leader instead of S%d (none)", a.Leader, 0)
 	for _, id := range a.Members.Members() {
 		switch {
 		case id == a.ID || !a.Members.IsVoter(id):
@@ -222,10 +222,10 @@ func (m *monitor) checkNoCampaign(term raft.Term, reset bool) {
 		role = raft.Follower
 	}
 
-	expect(m, timers, "is a %v, but without a reason for an election must be a %v", a.Role, role)
-	expect(m, messages, "is in term %d, but must be in term %d", a.Term, term)
+	m.expect(timers, "is a %v, but without a reason for an election must be a %v", a.Role, role)
+	m.expect(messages, "is in term %d, but must be in term %d", a.Term, term)
 	if !isFromLeader(m.message) || m.message.MessageTerm() != term {
-		expect(m, messages, "takes S%d for the leader instead of S%d (S0 means none)", a.Leader, leader)
+		m.expect(messages, "takes S%d for the leader instead of S%d (S0 means none)", a.Leader, leader)
 	}
 }
 
@@ -236,6 +236,6 @@ func (m *monitor) checkElectionTimer(restarts bool) {
 	if restarts {
 		want = m.now + max(m.timeout, m.config.Raft.ElectionTimeout(a.ID, a.Term, m.election.attempts))
 	}
-	expect(m, timers, "has its election timer expire at %v instead of %v", a.TimerUntil, want)
+	m.expect(timers, "has its election timer expire at %v instead of %v", a.TimerUntil, want)
 	m.expectWake(want, "an election")
 }

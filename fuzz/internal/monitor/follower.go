@@ -95,12 +95,12 @@ func (m *monitor) checkFollower(log logFacts) {
 	for i := range m.out.Chunks {
 		written += uint64(len(m.out.Chunks[i].Data))
 	}
-	expect(m, messages, "writes %d bytes of a snapshot, but has accepted %d", written, accepted)
+	m.expect(messages, "writes %d bytes of a snapshot, but has accepted %d", written, accepted)
 	if b.Role != raft.Leader && a.Role != raft.Leader {
-		expect(m, messages, "has the commit index %d, but has learned %d from leaders", a.Commit, commit)
+		m.expect(messages, "has the commit index %d, but has learned %d from leaders", a.Commit, commit)
 	}
 	if m.out.Installed == nil {
-		expect(m, messages, "applies %d entries for %d newly committed",
+		m.expect(messages, "applies %d entries for %d newly committed",
 			raft.Index(len(m.out.Committed)), a.Commit-b.Commit)
 	}
 }
@@ -202,8 +202,8 @@ func isSameFile(a, b *raft.Snapshot) bool { return a.Last == b.Last && a.Checksu
 func (m *monitor) checkCompaction() {
 	b, a := &m.before, &m.after
 	if s := m.out.Installed; s != nil {
-		expect(m, messages, "ends its log at %v after it has installed a snapshot up to %v", a.Last, s.Last)
-		expect(m, messages, "starts its log at index %d after installing a snapshot, not at %d",
+		m.expect(messages, "ends its log at %v after it has installed a snapshot up to %v", a.Last, s.Last)
+		m.expect(messages, "starts its log at index %d after installing a snapshot, not at %d",
 			a.First, s.Last.Index+1)
 		m.expectAction(messages, "adopt the configuration of the installed snapshot", a.Members.Equal(s.Members), true)
 		return
@@ -211,12 +211,12 @@ func (m *monitor) checkCompaction() {
 
 	in, ok := m.in.(raft.SnapshotTaken)
 	if !ok || in.Index <= b.Snapshot {
-		expect(m, limits, "starts its log at index %d instead of %d, without a new snapshot", a.First, b.First)
-		expect(m, limits, "takes index %d for that of its latest snapshot, which is at %d", a.Snapshot, b.Snapshot)
+		m.expect(limits, "starts its log at index %d instead of %d, without a new snapshot", a.First, b.First)
+		m.expect(limits, "takes index %d for that of its latest snapshot, which is at %d", a.Snapshot, b.Snapshot)
 		return
 	}
 
-	expect(m, limits, "takes index %d for that of its latest snapshot, which is at %d", a.Snapshot, in.Index)
+	m.expect(limits, "takes index %d for that of its latest snapshot, which is at %d", a.Snapshot, in.Index)
 	m.expectAction(durability, "write a checkpoint for its new snapshot", m.disk.baseWrite > 0, true)
 	m.checkKeptEntries(in.Index)
 }

@@ -101,7 +101,7 @@ func (m *monitor) updateFollowers() {
 		}
 	}
 	if a.Role == raft.Leader {
-		expect(m, messages, "tracks %d followers, but its configuration has %d", len(a.Followers), len(l.followers))
+		m.expect(messages, "tracks %d followers, but its configuration has %d", len(a.Followers), len(l.followers))
 	}
 }
 
@@ -144,7 +144,7 @@ func (m *monitor) checkHeartbeat() bool {
 		return true // it may stand in for the next heartbeat; checkReplication notices if that comes too late
 	}
 
-	expect(m, timers, "schedules its next heartbeat for %v instead of %v", a.TimerUntil, want)
+	m.expect(timers, "schedules its next heartbeat for %v instead of %v", a.TimerUntil, want)
 	return beat
 }
 
@@ -200,7 +200,7 @@ func (m *monitor) checkTransfer(replied *follower) {
 	if target != 0 && m.now >= l.transferDeadline {
 		target = 0
 	}
-	expect(m, timers, "transfers its leadership to S%d instead of S%d (S0 means none)", a.TransferTo, target)
+	m.expect(timers, "transfers its leadership to S%d instead of S%d (S0 means none)", a.TransferTo, target)
 
 	for _, s := range m.out.Sends {
 		if raft.KindOf(s.Message) != raft.KindTimeoutNow {

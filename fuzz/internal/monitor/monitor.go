@@ -147,7 +147,7 @@ func (m *monitor) fail(property, format string, args ...any) {
 }
 
 // expect records a violation of property if got differs from want. format describes it, with a verb for each.
-func expect[T comparable](m *monitor, property, format string, got, want T) {
+func (m *monitor) expect[T comparable](property, format string, got, want T) {
 	if got != want {
 		m.fail(property, format, got, want)
 	}
@@ -171,7 +171,7 @@ func (m *monitor) expectWake(deadline time.Duration, purpose string) {
 }
 
 // sent returns the last message of type M to a member in this step, and the number of such messages.
-func sent[M raft.Message](m *monitor, to raft.ID) (last M, n int) {
+func (m *monitor) sent[M raft.Message](to raft.ID) (last M, n int) {
 	for i := range m.out.Sends {
 		if x, ok := m.out.Sends[i].Message.(M); ok && m.out.Sends[i].To == to {
 			last = x
@@ -186,7 +186,7 @@ func expectMessage[T comparable, M interface {
 	*T
 	raft.Message
 }](m *monitor, to raft.ID, want T) {
-	switch got, n := sent[M](m, to); {
+	switch got, n := m.sent[M](to); {
 	case n != 1:
 		m.fail(messages, "sends %s %d messages %T instead of one", raft.Name(to), n, want)
 	case *got != want:

@@ -32,7 +32,7 @@ func (m *monitor) checkProposal(log logFacts) {
 		switch {
 		case b.Role != raft.Leader:
 			if m.checkForwarding(in.Request) {
-				x, n := sent[*raft.ForwardProposal](m, b.Leader)
+				x, n := m.sent[*raft.ForwardProposal](b.Leader)
 				m.expectAction(requests, "forward the proposal to its leader once",
 					n == 1 && x.Request == in.Request, true)
 			}
@@ -77,7 +77,7 @@ func (m *monitor) checkChange(in raft.Change) {
 	case b.Members.Joint() || b.MembersAt > b.Commit || b.Commit < m.lead.firstIndex:
 		m.expectRefusal(in.Request, raft.ChangePending)
 		// A change needs a committed entry of the leader's term, so the leader must at least have appended one.
-		expect(m, requests, "ends its log in term %d, but the request needs an entry of term %d",
+		m.expect(requests, "ends its log in term %d, but the request needs an entry of term %d",
 			m.after.Last.Term, b.Term)
 	default:
 		m.expectAppended(in.Request, true)

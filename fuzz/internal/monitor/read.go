@@ -50,7 +50,7 @@ func (m *monitor) checkForwardedReads() {
 			}
 		}
 	}
-	expect(m, requests, "completes %d reads, but the leader has confirmed %d", len(m.out.Reads), ready)
+	m.expect(requests, "completes %d reads, but the leader has confirmed %d", len(m.out.Reads), ready)
 
 	aborted := 0
 	if a.Leader != b.Leader || a.Term != b.Term {
@@ -67,9 +67,9 @@ func (m *monitor) checkForwardedReads() {
 	if len(f.reads) > 0 {
 		m.expectWake(f.retryAt, "repeating a read")
 	}
-	_, n := sent[*raft.ReadIndex](m, b.Leader)
-	expect(m, requests, "sends its leader %d ReadIndex requests instead of %d", n, asked)
-	expect(m, requests, "keeps %d reads waiting instead of %d", a.Reads, len(f.reads))
+	_, n := m.sent[*raft.ReadIndex](b.Leader)
+	m.expect(requests, "sends its leader %d ReadIndex requests instead of %d", n, asked)
+	m.expect(requests, "keeps %d reads waiting instead of %d", a.Reads, len(f.reads))
 }
 
 // checkExpiry reports whether a read is past its deadline, and checks that the step then refuses a client's read.
@@ -89,7 +89,7 @@ func (m *monitor) expectAborted(n int) {
 			got++
 		}
 	}
-	expect(m, requests, "refuses %d reads for a change of leader, but %d are affected by one", got, n)
+	m.expect(requests, "refuses %d reads for a change of leader, but %d are affected by one", got, n)
 }
 
 // arrivingRead returns the read that the input brings to a leader, if any.
@@ -124,7 +124,7 @@ func (m *monitor) checkAbortedReads() {
 	}
 
 	m.expectAborted(n)
-	expect(m, requests, "keeps %d reads waiting instead of %d", m.after.Reads, 0)
+	m.expect(requests, "keeps %d reads waiting instead of %d", m.after.Reads, 0)
 }
 
 // checkReads checks that a leader completes each read as soon as a quorum or its lease confirms it, and no sooner.
@@ -148,7 +148,7 @@ func (m *monitor) checkReads(replied *follower, review bool) {
 	in, arrives := m.arrivingRead()
 	if arrives && (in.Query != "" || !isCurrent) {
 		// Such a read needs an entry of the leader's term, so the log must end with one by now.
-		expect(m, requests, "ends its log in term %d, but the request needs an entry of term %d", a.Last.Term, a.Term)
+		m.expect(requests, "ends its log in term %d, but the request needs an entry of term %d", a.Last.Term, a.Term)
 	}
 	leased := arrives && isCurrent && m.holdsLease()
 	if arrives {
@@ -172,7 +172,7 @@ func (m *monitor) checkReads(replied *follower, review bool) {
 	if review {
 		l.reads = slices.DeleteFunc(l.reads, func(r queuedRead) bool { return m.checkExpiry(r.request, r.deadline) })
 	}
-	expect(m, requests, "keeps %d reads waiting instead of %d", a.Reads, len(l.reads))
+	m.expect(requests, "keeps %d reads waiting instead of %d", a.Reads, len(l.reads))
 
 	switch {
 	case leased && len(l.reads) == waiting:

@@ -86,7 +86,7 @@ func (m *monitor) checkSnapshotting(r *replica.Replica, in replica.Input, e *rep
 	if e.Save != nil {
 		g.saving = true
 		g.requested = false
-		expect(m, limits, "saves a snapshot at index %d, but has applied index %d", e.Save.Last.Index, r.Applied())
+		m.expect(limits, "saves a snapshot at index %d, but has applied index %d", e.Save.Last.Index, r.Applied())
 	}
 }
 
@@ -133,7 +133,7 @@ func (m *monitor) checkWatches(in replica.Input, e *replica.Effects) {
 			canceled = true
 		}
 	}
-	expect(m, requests, "responds to a new watch with the error %q instead of %q", refusal, reason)
+	m.expect(requests, "responds to a new watch with the error %q instead of %q", refusal, reason)
 
 	if g.leaderless && len(g.streams) > 0 {
 		m.expectReplicaWake(e, deadline, "ending watches without a leader")
@@ -180,8 +180,8 @@ func (m *monitor) checkCorruptionCheck(r *replica.Replica, e *replica.Effects) {
 		}
 	}
 
-	expect(m, timers, "requests the leader's hash %d times, but %d are due", g.hashQueries, queries)
-	expect(m, requests, "raises %d alarms CORRUPT for %d hashes that differ from its own", g.alarms, g.mismatches)
+	m.expect(timers, "requests the leader's hash %d times, but %d are due", g.hashQueries, queries)
+	m.expect(requests, "raises %d alarms CORRUPT for %d hashes that differ from its own", g.alarms, g.mismatches)
 	g.hashQueries = 0
 	g.mismatches = 0
 	g.alarms = 0

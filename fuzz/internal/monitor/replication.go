@@ -121,8 +121,8 @@ func (m *monitor) checkReplication(s *raft.FollowerState, replied *follower, bea
 	}
 	m.checkSentChunks(f, s, f == replied)
 
-	expect(m, messages, "has the match index %d for a follower that has acknowledged %d", s.Match, f.match)
-	expect(m, limits, "counts %d AppendEntries in flight to a follower, but %d are", s.Inflight, len(f.inflight))
+	m.expect(messages, "has the match index %d for a follower that has acknowledged %d", s.Match, f.match)
+	m.expect(limits, "counts %d AppendEntries in flight to a follower, but %d are", s.Inflight, len(f.inflight))
 	m.expectWake(f.lastSent+m.config.Raft.HeartbeatInterval, "a heartbeat")
 	announceable := min(a.Commit, f.match)
 	if s.State == replicating {
@@ -145,7 +145,7 @@ func (m *monitor) checkReplication(s *raft.FollowerState, replied *follower, bea
 		m.checkAppendReply(x, f, &m.before.Followers[i], s)
 	case *raft.InstallSnapshotReply:
 		if x.Match > 0 && s.Next >= a.First && !m.config.Raft.Options.StopAndWait {
-			expect(m, messages, "has a follower in the mode %q after its snapshot, not %q", s.State, replicating)
+			m.expect(messages, "has a follower in the mode %q after its snapshot, not %q", s.State, replicating)
 		}
 	}
 }
@@ -167,7 +167,7 @@ func (m *monitor) checkSentChunks(f *follower, s *raft.FollowerState, hasReplied
 			continue
 		}
 		if !f.isInTransfer || !isSameFile(&f.snapshot, &x.Snapshot) {
-			expect(m, messages, "sends snapshot %d, but its latest is %d", x.Snapshot.Last.Index, m.after.Snapshot)
+			m.expect(messages, "sends snapshot %d, but its latest is %d", x.Snapshot.Last.Index, m.after.Snapshot)
 			f.snapshot = x.Snapshot
 			f.isInTransfer = true
 			f.offset = 0
@@ -194,9 +194,9 @@ func (m *monitor) checkSentChunk(f *follower, x *raft.InstallSnapshot, isDue boo
 	f.lastSent = m.now
 	f.waiting = false
 
-	expect(m, messages, "continues a snapshot at byte %d, but the follower expects %d", x.Offset, f.offset)
-	expect(m, limits, "sends a chunk of %d bytes instead of %d", x.Length, length)
-	expect(m, messages, "stamps a chunk with the time %v, but sends it at %v", x.Sent, m.now)
+	m.expect(messages, "continues a snapshot at byte %d, but the follower expects %d", x.Offset, f.offset)
+	m.expect(limits, "sends a chunk of %d bytes instead of %d", x.Length, length)
+	m.expect(messages, "stamps a chunk with the time %v, but sends it at %v", x.Sent, m.now)
 	if !slices.ContainsFunc(m.Snapshots(), func(s raft.Snapshot) bool { return isSameFile(&s, &f.snapshot) }) {
 		m.fail(messages, "may delete the snapshot that it is sending")
 	}
@@ -217,7 +217,7 @@ func (m *monitor) checkSentAppend(f *follower, s *raft.FollowerState, x *raft.Ap
 	news := min(x.Commit, last) > f.commit
 	f.commit = max(f.commit, min(x.Commit, last))
 
-	expect(m, messages, "stamps an AppendEntries with the time %v, but sends it at %v", x.Sent, m.now)
+	m.expect(messages, "stamps an AppendEntries with the time %v, but sends it at %v", x.Sent, m.now)
 	switch {
 	case n == 0 && !beat && !news && s.State == probing && !f.waiting: // a probe need not have entries
 	case n == 0 && !beat && !news:
@@ -256,18 +256,18 @@ func (m *monitor) checkAppendReply(x *raft.AppendEntriesReply, f *follower, b, a
 	case a.Next < m.after.First: // the follower needs a snapshot
 	case x.Success && m.config.Raft.Options.StopAndWait: // it never pipelines
 	case x.Success:
-		expect(m, messages, "has a follower whose log matches in the mode %q, not %q", a.State, replicating)
+		m.expect(messages, "has a follower whose log matches in the mode %q, not %q", a.State, replicating)
 	case late:
-		expect(m, messages, "puts a follower in the mode %q after a stale rejection; it was %q", a.State, b.State)
+		m.expect(messages, "puts a follower in the mode %q after a stale rejection; it was %q", a.State, b.State)
 		if b.State == probing {
-			expect(m, messages, "sets a next index to %d after a stale rejection; it was %d", a.Next, b.Next)
+			m.expect(messages, "sets a next index to %d after a stale rejection; it was %d", a.Next, b.Next)
 		}
 	default:
-		expect(m, messages, "has a follower in the mode %q after its rejection, not %q", a.State, probing)
-		_, probes := sent[*raft.AppendEntries](m, f.id)
+		m.expect(messages, "has a follower in the mode %q after its rejection, not %q", a.State, probing)
+		_, probes := m.sent[*raft.AppendEntries](f.id)
 		m.expectAction(messages, "probe after a rejection", probes > 0, true)
 		if next, ok := m.nextProbe(x, b); ok {
-			expect(m, messages, "backs up to index %d after a rejection, not to %d", a.Next, max(next, b.Match+1))
+			m.expect(messages, "backs up to index %d after a rejection, not to %d", a.Next, max(next, b.Match+1))
 		}
 	}
 }

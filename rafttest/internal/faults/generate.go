@@ -20,7 +20,7 @@ type Plan struct {
 // size.
 func Generate(seed uint64, members int) Plan {
 	r := newRNG(BaseSeed(seed), 0)
-	p := Plan{Members: cmp.Or(members, pick(r, 5, 3, 3))}
+	p := Plan{Members: cmp.Or(members, r.pick(5, 3, 3))}
 
 	every := 1 + r.IntN(8)
 	// The sequence lateSnapshots has a Snapshots fault of its own.
@@ -42,7 +42,7 @@ func Generate(seed uint64, members int) Plan {
 		count = 0
 	}
 	for range count {
-		a := pick(r, strategies...)
+		a := r.pick(strategies...)
 		p.Faults = append(p.Faults, a.generate(r)...)
 		if a.prefersFive && members == 0 {
 			p.Members = 5
@@ -79,8 +79,8 @@ func exploitDeviation(r *rng) (list []Fault) {
 	// Half of the time, a fault starts together with the previous one.
 	for at := 0.0; len(list) < 4; at += 2 * r.Float64() * float64(r.IntN(2)) {
 		list = append(list, Fault{
-			After: at, When: OnDeviation, Action: pick(r, Isolate, Crash, IsolateExceptOne),
-			Target: pick(r, Self, Peer, Peer, Other, Minority), For: r.skewedBetween(0.3, 4),
+			After: at, When: OnDeviation, Action: r.pick(Isolate, Crash, IsolateExceptOne),
+			Target: r.pick(Self, Peer, Peer, Other, Minority), For: r.skewedBetween(0.3, 4),
 		})
 	}
 	return list
@@ -125,17 +125,17 @@ func (r *rng) skewedBetween(from, to float64) float64 {
 }
 
 // pick returns a uniformly random element of list.
-func pick[T any](r *rng, list ...T) T { return list[r.IntN(len(list))] }
+func (r *rng) pick[T any](list ...T) T { return list[r.IntN(len(list))] }
 
 // randomFaults generates faults of all kinds at random times.
 func randomFaults(r *rng) (list []Fault) {
 	for range 4 + r.IntN(12) {
 		list = append(list, Fault{
 			After: r.Float64() * PhaseLength,
-			When:  pick(r, Immediately, Immediately, OnCampaign, OnElected, OnVote, OnAppend, OnPropose, OnApply),
-			Action: pick(r, Isolate, Isolate, Isolate, IsolateOutbound, IsolateInbound, IsolateExceptOne, Crash, Crash,
+			When:  r.pick(Immediately, Immediately, OnCampaign, OnElected, OnVote, OnAppend, OnPropose, OnApply),
+			Action: r.pick(Isolate, Isolate, Isolate, IsolateOutbound, IsolateInbound, IsolateExceptOne, Crash, Crash,
 				Crash, CrashAll, DelayRequests, DelayReplies, DelayVoteRequests, Drop, Duplicate),
-			Target: pick(r, Self, Self, Peer, Other, Minority), For: r.skewedBetween(0.05, 5), Strength: r.Float64(),
+			Target: r.pick(Self, Self, Peer, Other, Minority), For: r.skewedBetween(0.05, 5), Strength: r.Float64(),
 		})
 	}
 	return list
@@ -151,11 +151,11 @@ func crashAfterAck(r *rng) []Fault {
 	for at := r.Float64(); at < PhaseLength; at += 0.8 + 2*r.Float64() {
 		list = append(list,
 			Fault{
-				After: at, When: pick(r, Immediately, Immediately, OnAppend, OnApply), Action: pick(r, Isolate, Crash),
+				After: at, When: r.pick(Immediately, Immediately, OnAppend, OnApply), Action: r.pick(Isolate, Crash),
 				For: 1 + 2*r.Float64(),
 			},
 			Fault{
-				After: at + 0.01, When: pick(r, OnVote, OnVote, OnVote, OnAppend), Action: Crash,
+				After: at + 0.01, When: r.pick(OnVote, OnVote, OnVote, OnAppend), Action: Crash,
 				For: r.skewedBetween(0.01, 0.2),
 			})
 	}
@@ -167,9 +167,9 @@ func staleLeaders(r *rng) (list []Fault) {
 	length := r.skewedBetween(1, 5)
 	for at := r.Float64(); at < PhaseLength; at += 0.5 + r.Float64()*length {
 		list = append(list, Fault{
-			After: at, When: pick(r, OnElected, OnPropose, OnAppend, OnApply),
-			Action: pick(r, Isolate, Isolate, Isolate, IsolateExceptOne, IsolateInbound, IsolateOutbound),
-			Target: pick(r, Self, Self, Self, Minority), For: length * (0.5 + r.Float64()),
+			After: at, When: r.pick(OnElected, OnPropose, OnAppend, OnApply),
+			Action: r.pick(Isolate, Isolate, Isolate, IsolateExceptOne, IsolateInbound, IsolateOutbound),
+			Target: r.pick(Self, Self, Self, Minority), For: length * (0.5 + r.Float64()),
 		})
 		if r.oneIn(3) { // a deposed leader then campaigns with whatever the snapshot has left of its log
 			list = append(list, Fault{After: at, When: OnSnapshot, Action: Isolate, For: 2.5})
@@ -184,14 +184,14 @@ func staleLeaders(r *rng) (list []Fault) {
 // figure8 generates faults that crash or isolate leaders whose entries are only partly replicated, as in Figure 8 of
 // the Raft paper.
 func figure8(r *rng) (list []Fault) {
-	fails := pick(r, Crash, Isolate)
+	fails := r.pick(Crash, Isolate)
 	for at := r.Float64(); at < PhaseLength; at += 0.6 + 1.2*r.Float64() {
 		if r.oneIn(2) {
 			list = append(list, Fault{After: at, When: OnElected, Action: IsolateExceptOne, For: 0.5 + r.Float64()})
 		}
 		list = append(list, Fault{
-			After: at, When: pick(r, OnPropose, OnPropose, OnAppend, OnElected), Action: fails,
-			Target: pick(r, Self, Self, Self, Peer), For: 0.8 + 2.5*r.Float64(),
+			After: at, When: r.pick(OnPropose, OnPropose, OnAppend, OnElected), Action: fails,
+			Target: r.pick(Self, Self, Self, Peer), For: 0.8 + 2.5*r.Float64(),
 		})
 	}
 	return list
@@ -203,13 +203,13 @@ func reorderedMessages(r *rng) (list []Fault) {
 	for range 1 + r.IntN(3) {
 		list = append(list, Fault{
 			After: r.Float64() * 2, For: PhaseLength, Strength: late,
-			Action: pick(r, DelayRequests, DelayReplies, DelayReplies, Duplicate, Duplicate, DelayVoteRequests),
+			Action: r.pick(DelayRequests, DelayReplies, DelayReplies, Duplicate, Duplicate, DelayVoteRequests),
 		})
 	}
 	for at := 1 + r.Float64(); at < PhaseLength; at += 1 + 3*r.Float64() {
 		list = append(list, Fault{
-			After: at, When: pick(r, Immediately, OnAppend, OnApply, OnElected), Action: pick(r, Crash, Isolate),
-			Target: pick(r, Self, Self, Other), For: 0.5 + 2*r.Float64(),
+			After: at, When: r.pick(Immediately, OnAppend, OnApply, OnElected), Action: r.pick(Crash, Isolate),
+			Target: r.pick(Self, Self, Other), For: 0.5 + 2*r.Float64(),
 		})
 	}
 	return list
@@ -223,9 +223,9 @@ func laggingFollower(r *rng) (list []Fault) {
 			list = append(list, Fault{After: at, When: OnSnapshot, Action: Crash, For: 0.1})
 		}
 		list = append(list,
-			Fault{After: at, Action: pick(r, Isolate, Crash), Target: Other, For: away},
+			Fault{After: at, Action: r.pick(Isolate, Crash), Target: Other, For: away},
 			Fault{
-				After: at + away - 0.1, When: pick(r, Immediately, OnAppend, OnApply), Action: pick(r, Isolate, Crash),
+				After: at + away - 0.1, When: r.pick(Immediately, OnAppend, OnApply), Action: r.pick(Isolate, Crash),
 				For: 1 + 2*r.Float64(),
 			})
 	}

@@ -24,7 +24,7 @@ func (r *rng) repeat(period float64, round ...Fault) (list []Fault) {
 // the restarted member has lost its vote, it elects the third one in the same term.
 func twoWinners(r *rng) []Fault {
 	// down is how long the voter and the winner are down, in election timeouts.
-	down := pick(r, [2]float64{0.02, 2}, [2]float64{2, 0.02})
+	down := r.pick([2]float64{0.02, 2}, [2]float64{2, 0.02})
 	return r.repeat(4,
 		Fault{Action: CrashAll, For: 0.05},
 		Fault{When: OnCampaign, Action: IsolateExceptOne, For: 0.3},

@@ -116,9 +116,7 @@ func (t *Test) AwaitTurn() {
 	}
 }
 
-func (t *Test) random(limit time.Duration) time.Duration {
-	return time.Duration(t.rng.Int64N(int64(limit)))
-}
+func (t *Test) random(limit time.Duration) time.Duration { return t.rng.N(limit) }
 
 // Jitter returns a random duration below limit.
 func (t *Test) Jitter(limit time.Duration) time.Duration {

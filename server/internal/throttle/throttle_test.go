@@ -6,7 +6,6 @@ import (
 	"strings"
 	"testing"
 	"testing/synctest"
-	"time"
 )
 
 // Floods with ever new values take few lines, hide no other event, and are counted completely.
@@ -23,8 +22,7 @@ func TestFlood(t *testing.T) {
 			l.Warn("login", "user", fmt.Sprint(i, strings.Repeat("x", 5*maxValueLength)), "from", 8)
 		}
 		l.Info("other")
-		time.Sleep(Interval)
-		synctest.Wait()
+		synctest.Sleep(Interval)
 
 		lines, total := 0, 0
 		for line := range strings.Lines(out.String()) {

@@ -21,8 +21,8 @@ import (
 // loadScenario generates a cluster under steady load, on ordered links, with up to two faults.
 func loadScenario(seed uint64) string {
 	rng := mix.NewSource(seed)
-	pick := func(options ...string) string { return mix.Pick(rng, "option", options...) }
-	members := mix.Pick(rng, "members", 3, 3, 5)
+	pick := func(options ...string) string { return rng.Pick("option", options...) }
+	members := rng.Pick("members", 3, 3, 5)
 
 	lines := []string{
 		"castaway 1",
@@ -42,7 +42,7 @@ func loadScenario(seed uint64) string {
 
 	var actions []string
 	for range 1 + rng("faults", 2) {
-		fault := mix.Pick(rng, "fault",
+		fault := rng.Pick("fault",
 			[2]string{"link M latency " + pick("10ms", "30ms", "60ms", "120ms"), "link M normal"},
 			[2]string{"link M bandwidth " + pick("64KiB", "256KiB", "1MiB"), "link M normal"},
 			[2]string{"link M packet-loss " + pick("1%", "5%"), "link M normal"},
@@ -65,16 +65,16 @@ func loadScenario(seed uint64) string {
 // long to transmit as an election timeout lasts. The writes need at most half of the bandwidth.
 func thinLinkScenario(seed uint64) string {
 	rng := mix.NewSource(seed)
-	pick := func(options ...string) string { return mix.Pick(rng, "option", options...) }
+	pick := func(options ...string) string { return rng.Pick("option", options...) }
 
-	valueSize := mix.Pick(rng, "value size", 250, 500, 750, 1000, 2000, 16_000, 64_000, 250_000)
+	valueSize := rng.Pick("value size", 250, 500, 750, 1000, 2000, 16_000, 64_000, 250_000)
 	transmissionMillis := 100 + rng("transmission time", 300)
 	// Below 4 kB/s, the heartbeats alone would take much of the link.
 	bandwidth := max(4000, valueSize*1000/transmissionMillis)
 
 	lines := []string{
 		"castaway 1",
-		fmt.Sprint("members ", mix.Pick(rng, "members", 3, 3, 5)),
+		fmt.Sprint("members ", rng.Pick("members", 3, 3, 5)),
 		"rules " + pick("etcd", "etcd", "etcd no-pre-vote"),
 		"timing election 150ms..300ms heartbeat 50ms",
 		"snapshots every 0", // the adapter would send a snapshot in one message

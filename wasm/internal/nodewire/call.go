@@ -78,20 +78,20 @@ func DecodeCall(b []byte) (call Call, err error) {
 
 // code encodes or decodes a call other than a Request.
 func (call *Call) code(c *codec.Coder) {
-	codec.Int(c, &call.Kind)
+	c.Int(&call.Kind)
 	if call.Kind == Import {
 		c.Text(&call.Snapshot)
 	}
 	if call.Kind == Hold || call.Kind == Release {
-		codec.Int(c, &call.Reader)
+		c.Int(&call.Reader)
 	}
 	if call.Kind == Hold {
-		codec.Int(c, &call.Revision)
+		c.Int(&call.Revision)
 	}
 	if call.Kind == Watch {
 		w := &call.Watch
 		c.Span(&w.Span)
-		codec.Int(c, &w.Start)
+		c.Int(&w.Start)
 		c.Flag(&w.PrevKV)
 		c.Flag(&w.NoPut)
 		c.Flag(&w.NoDelete)

@@ -80,25 +80,25 @@ func DecodeReply(b []byte) (r Reply, err error) {
 // code encodes or decodes a reply: a flag for each case up to the one that applies, and then its fields.
 func (r *Reply) code(c *codec.Coder) {
 	switch {
-	case codec.Optional(c, &r.Err):
-		codec.Int(c, &r.Err.Compacted)
-		codec.Int(c, &r.Err.Code)
+	case c.Optional(&r.Err):
+		c.Int(&r.Err.Compacted)
+		c.Int(&r.Err.Code)
 		c.Text(&r.Err.Text)
-	case codec.Optional(c, &r.Watch):
-		codec.Int(c, &r.Watch.Revision)
+	case c.Optional(&r.Watch):
+		c.Int(&r.Watch.Revision)
 		c.Flag(&r.Watch.Created)
 		c.Events(&r.Watch.Events)
-	case codec.Optional(c, &r.Status):
+	case c.Optional(&r.Status):
 		s := r.Status
-		codec.Int(c, &s.Revision)
-		codec.Int(c, &s.Compacted)
-		codec.Int(c, &s.Size)
-		codec.Int(c, &s.Quota)
-		codec.Int(c, &s.Cluster)
-		codec.Int(c, &s.Member)
-		codec.Int(c, &s.Term)
-		codec.Int(c, &s.Index)
-	case codec.Optional(c, &r.Snapshot):
+		c.Int(&s.Revision)
+		c.Int(&s.Compacted)
+		c.Int(&s.Size)
+		c.Int(&s.Quota)
+		c.Int(&s.Cluster)
+		c.Int(&s.Member)
+		c.Int(&s.Term)
+		c.Int(&s.Index)
+	case c.Optional(&r.Snapshot):
 		c.Text(r.Snapshot)
 	default:
 		c.Response(&r.Response)

@@ -62,12 +62,12 @@ func readFindings(dir, report string) (list []listedFinding, err error) {
 	for _, file := range files {
 		// The files are named LABEL-DIGEST.scenario.
 		name, ok := strings.CutSuffix(file.Name(), ".scenario")
-		digest := strings.LastIndex(name, "-")
-		if !ok || digest < 0 {
+		label, _, hasDigest := strings.CutLast(name, "-")
+		if !ok || !hasDigest {
 			continue
 		}
 
-		label, whole := strings.CutSuffix(name[:digest], wholeSuffix)
+		label, whole := strings.CutSuffix(label, wholeSuffix)
 		f := listedFinding{label: label, scenarioFile: filepath.Join(relative, file.Name())}
 		if !whole && label != undecidedLabel {
 			if f.shrunk, err = cli.ReadText(filepath.Join(found, file.Name()), nil, scenario.MaxBytes); err != nil {
