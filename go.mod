@@ -4,12 +4,12 @@ go 1.27.0
 
 require (
 	github.com/anishathalye/porcupine v1.3.1
+	github.com/coder/websocket v1.8.17
 	github.com/coreos/go-systemd/v22 v22.8.0
 	github.com/fatih/color v1.19.0
 	github.com/gofrs/flock v0.13.2
 	github.com/golang-jwt/jwt/v5 v5.5.0
 	github.com/google/btree v1.1.3
-	github.com/gorilla/websocket v1.5.3
 	github.com/grpc-ecosystem/grpc-gateway/v2 v2.35.0
 	github.com/mitchellh/go-wordwrap v1.0.1
 	github.com/petermattis/goid v0.0.0-20261202000921-637b57f4e54c

@@ -11,7 +11,7 @@ import (
 // serverLibraries lists prefixes of the import paths that only a full server needs. Each library that etcdtest imports,
 // even indirectly, is added to the go.mod of its users.
 var serverLibraries = []string{
-	"github.com/golang-jwt/", "github.com/gorilla/websocket", "github.com/prometheus/", "go.etcd.io/bbolt",
+	"github.com/golang-jwt/", "github.com/coder/websocket", "github.com/prometheus/", "go.etcd.io/bbolt",
 }
 
 // librariesOf returns those of the libraries on which the package in dir depends.

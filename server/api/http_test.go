@@ -2,6 +2,7 @@ package api
 
 import (
 	"bytes"
+	"context"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -14,7 +15,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/gorilla/websocket"
+	"github.com/coder/websocket"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"google.golang.org/grpc/health/grpc_health_v1"
 
@@ -176,7 +177,7 @@ func TestNoGateway(t *testing.T) {
 			f.expectHTTP("POST "+path, `{"key":"aw=="}`, 404)
 		}
 		f.expectHTTP("GET /health", "", 200)
-		f.expect("WebSocket", errorOf(f.listen(nil).webSocket("ws://host/v3/watch", "")), websocket.ErrBadHandshake)
+		f.expect("WebSocket", f.listen(nil).upgradeStatus("ws://host/v3/watch", ""), 404)
 	})
 }
 
@@ -189,40 +190,95 @@ func TestWithoutExtras(t *testing.T) {
 		f.expectHTTP("GET /metrics", "", 404, "has no metrics")
 		f.expectHTTP("POST "+snapshotPath, "{}", 501, "has no snapshots")
 		f.expectHTTP("POST /v3/maintenance/hashkv", "{}", 200, `"hash":`)
-		f.expect("WebSocket", errorOf(f.listen(nil).webSocket("ws://host/v3/watch", "")), websocket.ErrBadHandshake)
+		f.expect("WebSocket", f.listen(nil).upgradeStatus("ws://host/v3/watch", ""), 501)
 	})
 }
 
-// webSocket opens a WebSocket as a page from origin would.
-func (p port) webSocket(url, origin string) (*websocket.Conn, error) {
-	dialer := websocket.Dialer{NetDial: func(_, _ string) (net.Conn, error) { return p.Dial() }}
-	conn, _, err := dialer.Dial(url, http.Header{"Origin": {origin}})
-	return conn, err
+// webSocket opens a WebSocket as a page from origin would. The connection is nil if the server refuses.
+func (p port) webSocket(url, origin string) (*websocket.Conn, *http.Response) {
+	dial := func(context.Context, string, string) (net.Conn, error) { return p.Dial() }
+	conn, response, _ := websocket.Dial(context.Background(), url, &websocket.DialOptions{
+		HTTPClient: &http.Client{Transport: &http.Transport{DialContext: dial}}, HTTPHeader: http.Header{"Origin": {origin}},
+	})
+	return conn, response
 }
 
-func TestWebSocket(t *testing.T) {
-	withServer(t, Config{Origins: []string{"https://good"}, Hosts: []string{"host"}, RequestBytes: 1}, func(f *fixture) {
-		p := f.listen(nil)
-		f.expect("other origin", errorOf(p.webSocket("ws://host/v3/watch", "https://evil")), websocket.ErrBadHandshake)
-		f.expect("other host", errorOf(p.webSocket("ws://evil/v3/watch", "https://good")), websocket.ErrBadHandshake)
-		conn := must(p.webSocket("ws://host/v3/watch", "https://good"))
+func (p port) upgradeStatus(url, origin string) int {
+	_, response := p.webSocket(url, origin)
+	return response.StatusCode
+}
+
+// withWebSocket calls test with a socket on which a watch of the key "k" has been created. expect reads a message.
+func withWebSocket(t *testing.T, c Config, test func(f *fixture, conn *websocket.Conn, expect func(fragment string))) {
+	withServer(t, c, func(f *fixture) {
+		conn, _ := f.listen(nil).webSocket("ws://localhost/v3/watch", "")
+		defer conn.CloseNow() //nolint:errcheck // the test may have closed it
+		conn.SetReadLimit(-1)
 		expect := func(fragment string) {
 			t.Helper()
-			_, message, err := conn.ReadMessage()
-			f.expect(fmt.Sprintf("%s in %s, %v", fragment, message, err), bytes.Contains(message, []byte(fragment)), true)
+			_, message, err := conn.Read(f.ctx)
+			f.expect(fmt.Sprintf("%s in %.200s, %v", fragment, message, err), bytes.Contains(message, []byte(fragment)), true)
 			f.expect("one object", json.Valid(message) && !bytes.Contains(message, []byte("\n")), true)
 		}
 
-		f.noError(conn.WriteMessage(websocket.TextMessage, []byte(`{"create_request":{"key":"aw=="}}`)))
+		f.noError(conn.Write(f.ctx, websocket.MessageText, []byte(`{"create_request":{"key":"aw=="}}`)))
 		expect(`"created":true`)
-		time.Sleep(time.Hour / 2)
-		f.apply(put("k", "v"))
-		expect(`"value":"dg=="`)
+		test(f, conn, expect)
+	})
+}
 
+func TestWebSocketOrigins(t *testing.T) {
+	withServer(t, Config{Origins: []string{"https://good"}, Hosts: []string{"host"}}, func(f *fixture) {
+		p := f.listen(nil)
+		f.expect("other origin", p.upgradeStatus("ws://host/v3/watch", "https://evil"), 403)
+		f.expect("other host", p.upgradeStatus("ws://evil/v3/watch", "https://good"), 421)
+		conn, response := p.webSocket("ws://host/v3/watch", "https://good")
+		f.expect("allowed", response.StatusCode, 101)
+		f.noError(conn.CloseNow())
+	})
+}
+
+func TestWebSocketMessages(t *testing.T) {
+	withWebSocket(t, Config{}, func(f *fixture, conn *websocket.Conn, expect func(string)) {
+		time.Sleep(time.Hour / 2)
+		f.apply(put("k", strings.Repeat("v", 300_000)))
+		expect(`"value":"dnZ2`)
+
+		longKey := strings.Repeat("A", 100_000)
+		f.noError(conn.Write(f.ctx, websocket.MessageBinary, []byte(`{"create_request":{"key":"`+longKey+`"}}`)))
+		expect(`"watch_id":"1"`)
+	})
+}
+
+func TestWebSocketMessageLimit(t *testing.T) {
+	withWebSocket(t, Config{RequestBytes: 1}, func(f *fixture, conn *websocket.Conn, expect func(string)) {
 		go func() {
-			_ = conn.WriteMessage(websocket.TextMessage, []byte(`"`+strings.Repeat("A", 2<<20))) // is cut off
+			_ = conn.Write(f.ctx, websocket.MessageText, []byte(`"`+strings.Repeat("A", 2<<20))) // is cut off
 		}()
 		expect(`"code":8`)
+	})
+}
+
+func TestWebSocketEndsWithItsClient(t *testing.T) {
+	for name, leave := range map[string]func(*websocket.Conn) error{
+		"handshake":    func(c *websocket.Conn) error { return c.Close(websocket.StatusNormalClosure, "") },
+		"disconnected": (*websocket.Conn).CloseNow,
+	} {
+		withWebSocket(t, Config{}, func(f *fixture, conn *websocket.Conn, _ func(string)) {
+			f.noError(leave(conn))
+			synctest.Sleep(time.Second)
+			for range f.server.exchanges.Range {
+				t.Errorf("%s: the watch is still being served", name)
+			}
+		})
+	}
+}
+
+func TestShutdownDoesNotWaitForWebSocket(t *testing.T) {
+	withWebSocket(t, Config{}, func(f *fixture, _ *websocket.Conn, _ func(string)) {
+		began := time.Now()
+		f.noError(f.server.Shutdown(f.ctx))
+		f.expect("virtual time", time.Since(began) <= 2*admission.DrainInterval, true)
 	})
 }
 

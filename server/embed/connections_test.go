@@ -12,7 +12,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/gorilla/websocket"
+	"github.com/coder/websocket"
+	"github.com/coder/websocket/wsjson"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials"
@@ -38,14 +39,16 @@ func watchOverTLS(t *testing.T, url string, config *tls.Config) map[string]func(
 	create := &pb.WatchRequest_CreateRequest{CreateRequest: &pb.WatchCreateRequest{Key: []byte("k")}}
 	check(t, stream.Send(&pb.WatchRequest{RequestUnion: create}))
 
-	socket, _, err := (&websocket.Dialer{TLSClientConfig: config}).Dial("wss://"+address+"/v3/watch", nil)
+	socket, _, err := websocket.Dial(t.Context(), url+"/v3/watch", &websocket.DialOptions{
+		HTTPClient: &http.Client{Transport: &http.Transport{TLSClientConfig: config.Clone()}},
+	})
 	check(t, err)
-	t.Cleanup(func() { _ = socket.Close() })
-	check(t, socket.WriteMessage(websocket.TextMessage, []byte(createWatch)))
+	t.Cleanup(func() { _ = socket.CloseNow() })
+	check(t, socket.Write(t.Context(), websocket.MessageText, []byte(createWatch)))
 
 	receivers := map[string]func() error{
 		"gRPC":      func() error { return errOf(stream.Recv()) },
-		"WebSocket": func() error { return socket.ReadJSON(new(any)) },
+		"WebSocket": func() error { return wsjson.Read(t.Context(), socket, new(any)) },
 	}
 	for name, usesHTTP2 := range map[string]bool{"HTTP/1": false, "HTTP/2": true} {
 		client := http.Client{Transport: &http.Transport{TLSClientConfig: config.Clone(), ForceAttemptHTTP2: usesHTTP2}}

@@ -9,7 +9,8 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"github.com/gorilla/websocket"
+	"github.com/coder/websocket"
+	"github.com/coder/websocket/wsjson"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"google.golang.org/grpc"
 
@@ -50,12 +51,15 @@ func TestEnablingAuthenticationEndsAnonymousWatches(t *testing.T) {
 	response, err := (&http.Client{Transport: &http.Transport{}}).Post(url, "", strings.NewReader(createWatch))
 	check(t, err)
 	defer func() { check(t, response.Body.Close()) }()
-	socket, _, err := websocket.DefaultDialer.Dial("ws"+strings.TrimPrefix(url, "http"), nil)
+	socket, _, err := websocket.Dial(t.Context(), url, nil)
 	check(t, err)
-	defer func() { check(t, socket.Close()) }()
-	check(t, socket.WriteMessage(websocket.TextMessage, []byte(createWatch)))
+	defer func() { check(t, socket.CloseNow()) }()
+	check(t, socket.Write(t.Context(), websocket.MessageText, []byte(createWatch)))
 
-	receivers := map[string]func(any) error{"gateway": json.NewDecoder(response.Body).Decode, "WebSocket": socket.ReadJSON}
+	receivers := map[string]func(any) error{
+		"gateway":   json.NewDecoder(response.Body).Decode,
+		"WebSocket": func(v any) error { return wsjson.Read(t.Context(), socket, v) },
+	}
 	for _, receive := range receivers {
 		check(t, receive(new(any)))
 	}

@@ -7,13 +7,12 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
 	"slices"
 	"strings"
 	"testing"
 
-	"github.com/gorilla/websocket"
+	"github.com/coder/websocket"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	electionpb "go.etcd.io/etcd/server/v3/etcdserver/api/v3election/v3electionpb"
 	lockpb "go.etcd.io/etcd/server/v3/etcdserver/api/v3lock/v3lockpb"
@@ -366,22 +365,20 @@ func viaWebSocket(ctx context.Context, s *matrixServer, m protoreflect.MethodDes
 	if !m.IsStreamingClient() {
 		return errors.ErrUnsupported
 	}
-	dialer := websocket.Dialer{NetDialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
-		return new(net.Dialer).DialContext(ctx, "unix", s.plain)
-	}}
+	options := websocket.DialOptions{HTTPClient: httpClient(s.plain)}
 	if token != "" {
-		dialer.Subprotocols = []string{"Bearer", token}
+		options.Subprotocols = []string{"Bearer", token}
 	}
 
-	conn, _, err := dialer.DialContext(ctx, "ws://localhost"+gatewayPath(m), nil)
+	conn, _, err := websocket.Dial(ctx, "ws://localhost"+gatewayPath(m), &options)
 	must(s.t, err)
-	defer conn.Close() //nolint:errcheck // the response has arrived
+	defer conn.CloseNow() //nolint:errcheck // the response has arrived
 	if token != "" && conn.Subprotocol() != "Bearer" {
 		s.t.Errorf("the server selects the subprotocol %q, which a browser would reject", conn.Subprotocol())
 	}
 
-	must(s.t, conn.WriteMessage(websocket.TextMessage, []byte(protojson.Format(request))))
-	_, message, err := conn.ReadMessage()
+	must(s.t, conn.Write(ctx, websocket.MessageText, []byte(protojson.Format(request))))
+	_, message, err := conn.Read(ctx)
 	must(s.t, err)
 	return decodeJSON(message, m, response)
 }

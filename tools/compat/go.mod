@@ -11,7 +11,7 @@ replace github.com/spf13/pflag => github.com/spf13/pflag v1.0.10
 
 require (
 	github.com/castaway-kv/castaway v0.0.0-00010101000000-000000000000
-	github.com/gorilla/websocket v1.5.4-0.20240701034025-d67f41855da4
+	github.com/coder/websocket v1.8.17
 	github.com/hashicorp/raft v1.7.3
 	github.com/rogpeppe/go-internal v1.16.0
 	github.com/tetratelabs/wazero v1.12.0
@@ -53,6 +53,7 @@ require (
 	github.com/google/btree v1.1.3 // indirect
 	github.com/google/go-cmp v0.7.0 // indirect
 	github.com/google/uuid v1.6.0 // indirect
+	github.com/gorilla/websocket v1.5.4-0.20240701034025-d67f41855da4 // indirect
 	github.com/grpc-ecosystem/go-grpc-middleware/providers/prometheus v1.1.0 // indirect
 	github.com/grpc-ecosystem/go-grpc-middleware/v2 v2.3.3 // indirect
 	github.com/grpc-ecosystem/grpc-gateway/v2 v2.35.0 // indirect

@@ -4,93 +4,82 @@ package socket
 
 import (
 	"bytes"
+	"context"
 	"io"
+	"net"
 	"net/http"
+	"strings"
 	"time"
 
-	"github.com/gorilla/websocket"
+	"github.com/coder/websocket"
 
 	"github.com/castaway-kv/castaway/server/internal/admission"
 )
 
 // Serve upgrades r to a WebSocket, with one JSON object in each message. To stream, the socket looks like a POST with
-// a streamed body. The caller must have checked r's origin.
+// a streamed body. The caller must have checked r's origin, and must limit the size of messages.
 func Serve(w http.ResponseWriter, r *http.Request, stream http.HandlerFunc) {
-	upgrader := websocket.Upgrader{CheckOrigin: func(*http.Request) bool { return true }}
+	options := websocket.AcceptOptions{InsecureSkipVerify: true}
 
 	// Browsers can't set headers. As in etcd, they offer the subprotocols "Bearer" and the token instead.
-	if offer := websocket.Subprotocols(r); len(offer) == 2 && offer[0] == "Bearer" {
-		upgrader.Subprotocols = offer[:1]
-		r.Header.Set("Authorization", offer[1])
+	if token, ok := strings.CutPrefix(r.Header.Get("Sec-WebSocket-Protocol"), "Bearer,"); ok {
+		options.Subprotocols = []string{"Bearer"}
+		r.Header.Set("Authorization", strings.TrimSpace(token))
 	}
 
-	conn, err := upgrader.Upgrade(w, r, nil)
+	conn, err := websocket.Accept(w, r, &options)
 	if err != nil {
-		return // Upgrade has responded
+		return // Accept has responded
 	}
+	conn.SetReadLimit(-1)
 
 	socket := &webSocket{conn: conn, header: http.Header{}}
 	r.Method = http.MethodPost
-	r.Body = socket
+	r.Body = io.NopCloser(socket)
 	stream(socket, r)
 
-	// The connection is closed whether or not the client receives the last message.
-	_ = socket.FlushError()
-	_ = conn.WriteControl(websocket.CloseMessage, websocket.FormatCloseMessage(websocket.CloseNormalClosure, ""),
-		time.Now().Add(admission.DrainInterval))
-	_ = socket.Close()
+	// Close would wait for seconds if the client doesn't respond. The connection is closed in any case.
+	deadline := time.Now().Add(admission.DrainInterval)
+	_ = http.NewResponseController(w).SetReadDeadline(deadline)
+	_ = http.NewResponseController(w).SetWriteDeadline(deadline)
+	_ = conn.Close(websocket.StatusNormalClosure, "")
 }
 
 // webSocket presents a WebSocket as the body and the http.ResponseWriter of a request.
 type webSocket struct {
 	conn   *websocket.Conn
 	header http.Header
-	// in and out are the messages that are being read and written, or nil.
-	in  io.Reader
-	out io.WriteCloser
+	// in is the message that is being read, or nil.
+	in io.Reader
 }
 
-// Read returns the contents of all messages. A WebSocket can't be half closed, so its end is never io.EOF.
+// Read returns the contents of all messages. A WebSocket can't be half closed, so its end must not look like io.EOF,
+// which the library's errors can wrap. Otherwise a watch would outlive its client.
 func (s *webSocket) Read(p []byte) (n int, err error) {
-	for n == 0 && err == nil && len(p) > 0 {
+	for n == 0 && len(p) > 0 {
 		if s.in == nil {
-			if _, s.in, err = s.conn.NextReader(); err != nil {
-				return 0, err
+			if _, s.in, err = s.conn.Reader(context.Background()); err != nil {
+				return 0, net.ErrClosed
 			}
 		}
 
-		if n, err = s.in.Read(p); err == io.EOF { //nolint:errorlint // readers do not wrap it
+		if n, err = s.in.Read(p); err == io.EOF { //nolint:errorlint // only the end of a message is not wrapped
 			s.in = nil
-			err = nil
+		} else if err != nil {
+			return n, net.ErrClosed
 		}
 	}
-	return n, err
+	return n, nil
 }
 
-func (s *webSocket) Close() error        { return s.conn.Close() }
 func (s *webSocket) Header() http.Header { return s.header }
 func (*webSocket) WriteHeader(int)       {}
+func (*webSocket) Flush()                {}
 
-// Write adds to the current message. It drops the newline with which the gateway ends each message.
-func (s *webSocket) Write(p []byte) (n int, err error) {
-	if s.out == nil {
-		if s.out, err = s.conn.NextWriter(websocket.TextMessage); err != nil {
-			return 0, err
-		}
+// Write sends p as one message, since the gateway writes each of its messages at once. It drops the final newline.
+func (s *webSocket) Write(p []byte) (int, error) {
+	if len(p) == 0 { // the gateway's delimiter
+		return 0, nil
 	}
-
-	if _, err := s.out.Write(bytes.TrimSuffix(p, []byte("\n"))); err != nil {
-		return 0, err
-	}
-	return len(p), nil
-}
-
-// FlushError ends the current message.
-func (s *webSocket) FlushError() error {
-	out := s.out
-	s.out = nil
-	if out == nil {
-		return nil
-	}
-	return out.Close()
+	return len(p), s.conn.Write(context.Background(), websocket.MessageText, bytes.TrimSuffix(p, []byte("\n")))
 }
