@@ -67,11 +67,11 @@ func (f Frame) IsStandard() bool {
 }
 
 var (
-	// typeArguments matches those of a generic function or type. A race report spells them out, as in
-	// "sum[go.shape.int]", whereas other stack traces have "sum[...]".
-	typeArguments = regexp.MustCompile(`\[.*]`)
+	// typeArguments matches the innermost brackets in the name of a generic function, method, or type. A race report
+	// spells them out, as in "sum[go.shape.[]int]", whereas other stack traces have "sum[...]".
+	typeArguments = regexp.MustCompile(`\[[^\[\]]*]`)
 	// generatedSuffix matches what the compiler appends to the name of a function literal or a generic function.
-	generatedSuffix = regexp.MustCompile(`(\[\.\.\.]|\.func\d+|\.\d+|-range\d+)+$`)
+	generatedSuffix = regexp.MustCompile(`(…|\.func\d+|\.\d+|-range\d+)+$`)
 	// declaredName matches the last function name in a stack frame's symbol. Earlier names in the symbol are callers
 	// into which the function was inlined.
 	declaredName = regexp.MustCompile(`(\(\*[^)]*\)\.)?[^.()]+$`)
@@ -80,10 +80,11 @@ var (
 // FuncName returns the name of the declared function that contains the frame's line: "(*Raft).ticker".
 func (f Frame) FuncName() string {
 	symbol := f.Function
-	if !strings.Contains(symbol, "[...]") {
-		symbol = typeArguments.ReplaceAllString(symbol, "[...]")
+	for typeArguments.MatchString(symbol) { // from the inside out, with a placeholder that has no brackets
+		symbol = typeArguments.ReplaceAllString(symbol, "…")
 	}
-	return declaredName.FindString(generatedSuffix.ReplaceAllString(symbol, ""))
+	name := declaredName.FindString(generatedSuffix.ReplaceAllString(symbol, ""))
+	return strings.ReplaceAll(name, "…", "[...]")
 }
 
 // String formats the frame's location: "raft.go:214 in (*Raft).ticker".

@@ -17,6 +17,11 @@ func TestNames(t *testing.T) {
 		"example.com/raft.Log[...].Last":                            "Last",
 		"example.com/raft.(*Log[...]).Append-range1":                "(*Log[...]).Append",
 		"example.com/raft.sum[go.shape.[]int].func1":                "sum",
+		"main.(*T[go.shape.int]).M[go.shape.string]":                "(*T[...]).M",
+		"main.(*T[...]).M[...].func1":                               "(*T[...]).M",
+		"main.(*T).M[go.shape.map[string]func(a.B)]":                "(*T).M",
+		"main.T[go.shape.[2]int].M[go.shape.[]a.B]":                 "M",
+		"main.f[go.shape.int].(*T[go.shape.int]).M.func2":           "(*T[...]).M",
 		"github.com/somebody/some.thing/raft.(*Raft).sendHeartbeat": "(*Raft).sendHeartbeat",
 	} {
 		if got := (Frame{Function: function}).FuncName(); got != want {
