@@ -256,6 +256,9 @@ func TestMissingLease(t *testing.T) {
 }
 
 func TestNewerVersion(t *testing.T) {
+	if _, err := Load(edited(t, metaBucket, versionKey, []byte("3.8.0")), Options{NoChecksum: true}); err != nil {
+		t.Error(err)
+	}
 	if _, err := Load(edited(t, metaBucket, versionKey, []byte("4.0.0")), Options{NoChecksum: true}); err == nil || !strings.Contains(err.Error(), `"4.0.0"`) {
 		t.Error(err)
 	}

@@ -42,7 +42,7 @@ var (
 )
 
 // knownVersions are the storage versions that Load reads. Up to etcd 3.5, a database has none.
-var knownVersions = []string{"", "3.6.0", "3.7.0"}
+var knownVersions = []string{"", "3.6.0", "3.7.0", "3.8.0"}
 
 // Options changes what Load accepts and returns.
 type Options struct {
