@@ -91,7 +91,7 @@ func TestInvalidCommands(t *testing.T) {
 		for command, want := range map[string]string{
 			"partition client":       "expected a client",
 			"partition client c2":    `no client "c2"`,
-			"partition client c1 S4": `found "S4"`,
+			"partition client c1 S4": `no member "S4": the cluster has only S1 S2 S3`,
 			"crash S9":               "S9",
 			"compact now":            "compact",
 		} {

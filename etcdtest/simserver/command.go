@@ -77,7 +77,7 @@ func (c *Cluster) parseMembers(names []string) (members []raft.ID, text string, 
 	for _, name := range names {
 		i := slices.IndexFunc(all, func(id raft.ID) bool { return raft.Name(id) == name })
 		if i < 0 {
-			return nil, "", fmt.Errorf("expected a member such as S1, found %q", name)
+			return nil, "", fmt.Errorf("there is no member %q: the cluster has only %s", name, raft.Names(all))
 		}
 		members = append(members, all[i])
 	}
