@@ -138,9 +138,10 @@ func (e *explorer) reportSchedule(name string, schedule explore.Schedule, first 
 		page.Output = first.formatFailures()
 		page.Log = first.output
 		page.Steps, page.Hazard = nil, nil // they describe the other run
+		x = first
 	case x.Verdict != seedtest.Failed:
 		page.Verdict = "There is no verdict because of " + name + ":"
 	}
 
-	e.print(publish(e.t, page, ""))
+	e.print(publish(e.t, page, "") + e.keepAttachments(x))
 }

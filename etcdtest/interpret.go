@@ -49,6 +49,7 @@ func interpret(t task, left remains) *result {
 		untilFailure = goruntime.BeforePanic(untilFailure)
 	}
 	x.output = cleanOutput(untilFailure)
+	x.addAttachments(out.inside)
 	x.setAsideAccepted()
 	x.judge(peers{})
 	x.setAsideFailedTrace()

@@ -106,7 +106,7 @@ func (r *runner) reportUnshrunk(x *result) {
 		flags = append(flags, "-castaway.rebuild")
 	}
 	report.Command = gotest.Command(r.t.Name(), flags...)
-	r.print(publish(r.t, report, x.scenario))
+	r.print(publish(r.t, report, x.scenario) + r.keepAttachments(x))
 }
 
 // report returns the parts of a report that need no reruns, given what shrinking has found.
@@ -223,7 +223,7 @@ func (r *runner) reportFailure(group []*result, limit time.Duration) *seedtest.S
 	if r.settings.only == nil || onlyFlag != nil {
 		report.Regression = r.filtersOf(x).Code()
 	}
-	text := publish(r.t, report, x.scenario)
+	text := publish(r.t, report, x.scenario) + r.keepAttachments(x)
 	if x.isInRealTime {
 		text += "In real time, this command reproduces the faults but not the order of the program's requests.\n"
 	}
@@ -245,7 +245,7 @@ func (r *runner) formatOtherMessages(reported *result, group []*result) (text st
 			if p := patternOf(f.Text); len(shown) < limit && !slices.Contains(shown, p) {
 				shown = append(shown, p)
 				text = cmp.Or(text, "It also fails with other messages:\n") +
-					steps.Indent(f.Text+"\n    To reproduce: "+r.commandFor(seedtest.Unshrunk(x)))
+					steps.Indent(f.Text+"\n    To reproduce: "+r.commandFor(seedtest.Unshrunk(x))) + r.keepArtifacts(x)
 			}
 		}
 	}

@@ -153,6 +153,9 @@ type runner struct {
 	mayRebuild   bool
 	needsRebuild atomic.Bool
 
+	// keptArtifacts has the results of newArtifactDir that outlast the test.
+	keptArtifacts sync.Map
+
 	mu sync.Mutex
 	// longest is the real time of the slowest seed so far. finished counts the seeds, and stalls those that stalled.
 	longest          time.Duration

@@ -42,6 +42,10 @@ type result struct {
 type evidence struct {
 	// output is what the program printed and logged until its failure.
 	output string
+	// attributes and artifacts are from t.Attr and t.ArtifactDir. The directories are in artifactRoot.
+	attributes   []attribute
+	artifacts    []string
+	artifactRoot string
 	// scenario is "" if the run was not saved.
 	scenario string
 	// steps were sent one by one, and stepsUntilFailure all at once, in case the process wouldn't get to the end.
@@ -95,8 +99,13 @@ func (r *runner) spawn(t task, only seedtest.Selection) *result {
 	ctx, cancel := r.childContext()
 	defer cancel()
 
+	artifactRoot, err := r.newArtifactDir()
+	if err != nil {
+		return interruptedResult(t, stop{undecided, "can't create a directory for artifacts: " + err.Error()})
+	}
+
 	began := time.Now()
-	exit, err := protocol.Run(ctx, r.command(&t, only), t)
+	exit, err := protocol.Run(ctx, r.command(&t, only, artifactRoot), t)
 	left := remains{Records: exit.Records, Output: exit.Output, IsCutOff: errors.Is(err, context.DeadlineExceeded)}
 	if exit.State != nil {
 		left.Status, left.Code = exit.State.String(), exit.State.ExitCode()
@@ -108,6 +117,7 @@ func (r *runner) spawn(t task, only seedtest.Selection) *result {
 
 	x := interpret(t, left)
 	x.only = only
+	x.artifactRoot = artifactRoot
 	x.isRebuilt = r.program != ""
 	x.elapsed = time.Since(began)
 	if x.isInterruptedBy(stalledByDead) {
@@ -115,6 +125,9 @@ func (r *runner) spawn(t task, only seedtest.Selection) *result {
 	}
 
 	// A suite can have many seeds, so keep only what a report might need.
+	if x.Verdict == seedtest.Passed || x.isAccepted() {
+		_ = os.RemoveAll(artifactRoot) // does nothing for ""
+	}
 	if x.Verdict == seedtest.Passed && !t.Describe {
 		x.steps = nil
 	} else if x.isAccepted() {
@@ -140,11 +153,14 @@ func (r *runner) spawnUnwinding(t task, only seedtest.Selection) *result {
 	return alone
 }
 
-// command returns the command that performs t.
-func (r *runner) command(t *task, only seedtest.Selection) *exec.Cmd {
+// command returns the command that performs t. Unless artifactRoot is "", it keeps its artifacts there.
+func (r *runner) command(t *task, only seedtest.Selection, artifactRoot string) *exec.Cmd {
 	flags := []string{"-test.v", gotest.SeedFlag(t.Seed)}
 	if only != nil {
 		flags = append(flags, gotest.FaultsFlag(only))
+	}
+	if artifactRoot != "" {
+		flags = append(flags, "-test.artifacts", "-test.outputdir="+artifactRoot)
 	}
 	for _, name := range []string{"test.short", "test.fullpath", "test.gocoverdir"} {
 		if f := flag.Lookup(name); f != nil && f.Value.String() != f.DefValue {

@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path"
+	"path/filepath"
 	"regexp"
 	"runtime"
 	"runtime/debug"
@@ -156,6 +157,18 @@ func SaveReport(t testing.TB, suffix string, data []byte) string {
 	return file.Name()
 }
 
+// ArtifactRoot returns the directory that holds the artifacts of all tests, or "" without go test -artifacts.
+func ArtifactRoot() string {
+	if f := flag.Lookup("test.artifacts"); f == nil || f.Value.String() != "true" {
+		return ""
+	}
+	dir := flag.Lookup("test.outputdir").Value.String()
+	if !filepath.IsAbs(dir) {
+		dir = filepath.Join(startDir, dir)
+	}
+	return filepath.Join(dir, "_artifacts")
+}
+
 // createReport creates the file for a failure report: the file that -castaway.report names, if it is still unused, or
 // else a new temporary file ending in suffix.
 func createReport(t testing.TB, suffix string) (*os.File, error) {
@@ -163,7 +176,7 @@ func createReport(t testing.TB, suffix string) (*os.File, error) {
 		return os.OpenFile(*reportFlag, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
 	}
 	dir := os.TempDir()
-	if f := flag.Lookup("test.artifacts"); f != nil && f.Value.String() == "true" {
+	if ArtifactRoot() != "" {
 		dir = t.ArtifactDir()
 	}
 	name := escape.FileName(strings.ReplaceAll(t.Name(), "/", "-"))

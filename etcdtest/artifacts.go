@@ -1,0 +1,64 @@
+package etcdtest
+
+import (
+	"os"
+	"regexp"
+
+	"github.com/castaway-kv/castaway/internal/seedtest/gotest"
+)
+
+// What a run passes to t.ArtifactDir and t.Attr stays in its child process, except for the runs that a report shows.
+
+// newArtifactDir returns a new directory for the artifacts of one child, or "" without go test -artifacts. It is
+// removed when the test ends, unless keepArtifacts is called for the child's result.
+func (r *runner) newArtifactDir() (dir string, err error) {
+	root := gotest.ArtifactRoot()
+	if root == "" {
+		return "", nil
+	}
+
+	if dir, err = os.MkdirTemp(root, "etcdtest-"); err != nil {
+		return "", err
+	}
+	r.t.Cleanup(func() {
+		if _, isKept := r.keptArtifacts.Load(dir); !isKept {
+			_ = os.RemoveAll(dir)
+		}
+	})
+	return dir, nil
+}
+
+// keepAttachments sets the attributes of x on the test, and returns the result of keepArtifacts.
+func (r *runner) keepAttachments(x *result) string {
+	for _, a := range x.attributes {
+		r.t.Attr(a.key, a.value)
+	}
+	return r.keepArtifacts(x)
+}
+
+// keepArtifacts keeps the artifacts of x. It returns a line for the report that says where they are, or "".
+func (r *runner) keepArtifacts(x *result) (text string) {
+	for _, dir := range x.artifacts {
+		r.keptArtifacts.Store(x.artifactRoot, true)
+		text += "Artifacts: " + dir + "\n"
+	}
+	return text
+}
+
+type attribute struct{ key, value string }
+
+// These match the lines that go test -v prints for t.Attr and t.ArtifactDir.
+var (
+	attributeLine = regexp.MustCompile(`=== ATTR  \S+ (\S*) ([^\r\n]*)`)
+	artifactsLine = regexp.MustCompile(`=== ARTIFACTS \S+ (.*)`)
+)
+
+// addAttachments adds the attributes and the artifact directories that the output of a run mentions.
+func (x *result) addAttachments(output string) {
+	for _, match := range attributeLine.FindAllStringSubmatch(output, -1) {
+		x.attributes = append(x.attributes, attribute{match[1], match[2]})
+	}
+	for _, match := range artifactsLine.FindAllStringSubmatch(output, -1) {
+		x.artifacts = append(x.artifacts, match[1])
+	}
+}
