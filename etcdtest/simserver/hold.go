@@ -30,6 +30,8 @@ const (
 
 	// Events is a response with events, on its way to a watcher.
 	Events
+	// Pages is the rest of the response to a RangeStream, after its first message.
+	Pages
 	// AnyCall has all kinds that come from a client.
 	AnyCall = Connect | Read | Routine | Write | Watch
 )
@@ -46,6 +48,9 @@ type Call struct {
 func (c Call) format(recorder *steps.Recorder) string {
 	if r, ok := c.Content.(watch.Response); ok {
 		return fmt.Sprintf("%s: the watch event of revision %d", c.Client, r.Events[0].KV.ModRevision)
+	}
+	if c.Kind == Pages {
+		return c.Client + ": the rest of " + recorder.FormatRequest(c.Content)
 	}
 	return c.Client + ": " + recorder.FormatRequest(c.Content)
 }

@@ -154,7 +154,7 @@ type service struct {
 	stopping context.Context
 	budgets  *budgets
 	log      *throttle.Log
-	// watchEncoding is the mutex of all watchResponses.
+	// watchEncoding is the mutex that all calls of watchMessage share.
 	watchEncoding sync.Mutex
 	// scratch is held by the backup that uses Config.ScratchDir.
 	scratch sync.Mutex
@@ -186,15 +186,20 @@ func (s *service) fillHeader(h *pb.ResponseHeader) *pb.ResponseHeader {
 }
 
 // newHeader returns a response header with the current revision.
-func (s *service) newHeader() *pb.ResponseHeader {
-	return s.fillHeader(&pb.ResponseHeader{Revision: int64(s.backend.Status().Revision)})
+func (s *service) newHeader() *pb.ResponseHeader { return s.headerAt(s.backend.Status().Revision) }
+
+func (s *service) headerAt(revision kv.Revision) *pb.ResponseHeader {
+	return s.fillHeader(&pb.ResponseHeader{Revision: int64(revision)})
 }
 
-// execute runs an etcdserverpb request on the backend, and returns the etcdserverpb response.
+// execute runs an etcdserverpb request on the backend, and returns the message for the client.
 func (s *service) execute(ctx context.Context, request any) (any, error) {
 	response, err := s.backend.Do(ctx, RequestFromWire(request))
 	if err != nil {
 		return nil, err
+	}
+	if r, ok := response.(kv.RangeResponse); ok {
+		return rangeMessage(s.headerAt(r.Revision), r), nil
 	}
 	return s.toWire(response), nil
 }

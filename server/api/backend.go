@@ -44,6 +44,8 @@ type ClusterBackend interface {
 	// KeepAlive serves a stream of lease renewals, until receive returns io.EOF or something fails. It responds in the
 	// order of the requests. receive may still be running when it returns.
 	KeepAlive(ctx context.Context, receive func() (kv.LeaseID, error), send func(kv.LeaseKeepAliveResponse) error) error
+	// ContinueRange is called after the first message of a RangeStream that has more. An error ends the stream.
+	ContinueRange(ctx context.Context, request kv.RangeRequest) error
 	// Members returns all members of the cluster. Unless the list is linearizable, it may be out of date.
 	Members(ctx context.Context, linearizable bool) ([]Member, error)
 	// AddMember, RemoveMember, PromoteMember and UpdateMember return the members after the change.

@@ -99,7 +99,7 @@ func TestScansAreShared(t *testing.T) {
 func TestRangeStreamHoldsMemory(t *testing.T) {
 	withServer(t, Config{}, func(f *fixture) {
 		f.server.budgets.large = budget(1, 1, 0)
-		for i := range 3 * maxPageKeys {
+		for i := range 3000 {
 			must(f.node.Do(f.ctx, put(fmt.Sprint("k", i), strings.Repeat("v", 200))))
 		}
 		p := f.listen(nil)

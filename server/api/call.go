@@ -14,6 +14,7 @@ import (
 	"google.golang.org/grpc/mem"
 	"google.golang.org/grpc/peer"
 	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/proto"
 
 	"github.com/castaway-kv/castaway/server/internal/admission"
 	"github.com/castaway-kv/castaway/server/internal/coordination"
@@ -306,7 +307,7 @@ func (c *call) decode(data mem.BufferSlice, message any) error {
 		}
 	}
 
-	if err := Unmarshal(whole.ReadOnlyData(), message); err != nil {
+	if err := proto.Unmarshal(whole.ReadOnlyData(), message.(proto.Message)); err != nil {
 		return malformedRequest(err)
 	}
 	return nil

@@ -10,7 +10,6 @@ import (
 	"google.golang.org/grpc/health"
 	healthpb "google.golang.org/grpc/health/grpc_health_v1"
 	"google.golang.org/grpc/status"
-	"google.golang.org/protobuf/types/known/emptypb"
 
 	"github.com/castaway-kv/castaway/server/backend"
 	"github.com/castaway-kv/castaway/server/internal/coordination"
@@ -173,7 +172,7 @@ func register(g *grpc.Server, methods []method, describe func(*grpc.ServiceDesc,
 }
 
 // Register registers all of etcd's gRPC services and the gRPC health service on g, backed by b. Unlike a Server, it
-// does not protect the process from its clients.
+// does not protect the process from its clients. g must have no unary interceptor.
 func Register(g *grpc.Server, b backend.Backend, c Config) {
 	methods := newService(context.Background(), b, c.withDefaults(), &budgets{}).methods()
 	register(g, methods, func(d *grpc.ServiceDesc, name string, m *method) {
@@ -191,38 +190,18 @@ func Register(g *grpc.Server, b backend.Backend, c Config) {
 // protoStream is a stream of a gRPC server with the default codec, which only encodes protobuf messages.
 type protoStream struct{ grpc.ServerStream }
 
-// SendMsg implements grpc.ServerStream. It also accepts watch responses, which encode themselves.
-func (s protoStream) SendMsg(message any) error {
-	if _, ok := message.(watchResponse); !ok {
-		return s.ServerStream.SendMsg(message)
-	}
-	return sendEncoded(s.ServerStream, nil, newResponse(message))
-}
+// SendMsg implements grpc.ServerStream.
+func (s protoStream) SendMsg(message any) error { return s.ServerStream.SendMsg(asProto(message)) }
 
-// sendEncoded sends a message that has no protobuf type. It consists of prefix and the encoding of r.
-func sendEncoded(stream grpc.ServerStream, prefix []byte, r response) error {
-	data, err := r.appendTo(prefix)
-	if err != nil {
-		return err
-	}
-
-	// Unknown fields are encoded verbatim, so an empty message can carry any bytes.
-	var raw emptypb.Empty
-	raw.ProtoReflect().SetUnknown(data)
-	return stream.SendMsg(&raw)
-}
-
-// handleUnary is a grpc.MethodHandler, as protoc-gen-go-grpc would generate it.
+// handleUnary is a grpc.MethodHandler for a server without interceptors.
 func (m *method) handleUnary(
-	_ any, ctx context.Context, decode func(any) error, intercept grpc.UnaryServerInterceptor, //nolint:revive // gRPC's
+	_ any, ctx context.Context, decode func(any) error, _ grpc.UnaryServerInterceptor, //nolint:revive // gRPC's
 ) (any, error) {
 	request := m.newRequest()
 	if err := decode(request); err != nil {
 		return nil, err
 	}
 
-	if intercept == nil {
-		return m.unary(ctx, request)
-	}
-	return intercept(ctx, request, &grpc.UnaryServerInfo{FullMethod: m.name}, m.unary)
+	response, err := m.unary(ctx, request)
+	return asProto(response), err
 }

@@ -1,67 +1,104 @@
 package api
 
 import (
+	"cmp"
+
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"google.golang.org/grpc"
-	"google.golang.org/protobuf/encoding/protowire"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
 
 	"github.com/castaway-kv/castaway/kv"
 )
 
-// A RangeStream message ends after maxPageKeys keys or maxPageBytes bytes of keys and values, whichever comes first.
-const (
-	maxPageKeys  = 1000
-	maxPageBytes = 512 << 10
-)
+// CheckRangeStream returns the error with which etcd refuses to stream the response to r, or nil.
+func CheckRangeStream(r kv.RangeRequest) error {
+	isInKeyOrder := r.Order == kv.SortNone || (r.Order == kv.SortAscend && r.Target == kv.SortByKey)
+	switch err := kv.Validate(r); {
+	case err != nil:
+		return wireError(err)
+	case !isInKeyOrder:
+		return status.Error(codes.Unimplemented, "RangeStream does not support custom sort orders")
+	case cmp.Or(r.MinModRevision, r.MaxModRevision, r.MinCreateRevision, r.MaxCreateRevision) != 0:
+		return status.Error(codes.Unimplemented, "RangeStream does not support revision filters")
+	}
+	return nil
+}
 
-// rangeStream streams a Range response in pages. Only the last one has Header, More and Count.
+// SplitRange returns the pages in which etcd streams the response to r. Only the last one has Revision, More and Count.
 //
-// The method was added in etcd 3.7. This module requires only the 3.6 API, so as not to force an upgrade on its users.
-// The responses are therefore encoded manually.
+// The first page has ten keys. The number doubles after a page of less than half of requestBytes, which is the limit on
+// a request, and it halves after a page of more than twice that.
+func SplitRange(r kv.RangeRequest, rest kv.RangeResponse, requestBytes int) (pages []kv.RangeResponse) {
+	if r.Limit < 0 { // etcd takes that as the size of the first page, where it means all keys
+		return []kv.RangeResponse{rest}
+	}
+
+	for n := 10; n < len(rest.KVs); {
+		page := kv.RangeResponse{KVs: rest.KVs[:n]}
+		pages = append(pages, page)
+		rest.KVs = rest.KVs[n:]
+
+		// etcd measures the result of its read, which has looked at one more key.
+		page.More, page.Count = true, int64(n+1)
+		size := newResponse(rangeMessage(&pb.ResponseHeader{Revision: int64(rest.Revision)}, page)).size
+		if size < requestBytes/2 {
+			n *= 2
+		} else if int64(size) > 2*int64(requestBytes) {
+			n = max(1, n/2)
+		}
+	}
+	return append(pages, rest)
+}
+
+// rangeStream streams the response to a RangeRequest.
 func (s *service) rangeStream(stream grpc.ServerStream) error {
-	var r pb.RangeRequest
-	if err := stream.RecvMsg(&r); err != nil {
+	var wire pb.RangeRequest
+	if err := stream.RecvMsg(&wire); err != nil {
 		return err
 	}
-
-	// The result aliases the store's strings, so only one page at a time is copied.
-	read := func() (kv.RangeResponse, int64, error) {
-		resp, err := s.backend.Do(stream.Context(), RequestFromWire(&r))
-		result, _ := resp.(kv.RangeResponse)
-		return result, int64(1+len(result.KVs)) * pairBytes, err
+	request := rangeFromWire(&wire)
+	if err := CheckRangeStream(request); err != nil {
+		return err
 	}
-	var rest kv.RangeResponse
-	var err error
-	// A stream that was set up by Register is not a call, and has no budgets.
-	if c, limited := stream.(*call); limited {
-		rest, c.slot, err = scan(c.Context(), &c.server.budgets, c.conn, read)
-	} else {
-		rest, _, err = read()
-	}
+	whole, err := s.readForStream(stream, request)
 	if err != nil {
 		return err
 	}
 
-	for n := pageLength(rest.KVs); n < len(rest.KVs); n = pageLength(rest.KVs) {
-		if err := sendPage(stream, &pb.RangeResponse{Kvs: pairsToWire(rest.KVs[:n])}); err != nil {
+	revision := cmp.Or(max(request.Revision, 0), whole.Revision)
+	pages := SplitRange(request, whole, s.config.RequestBytes)
+	last := len(pages) - 1
+	for i, page := range pages[:last] {
+		err := stream.SendMsg(rangeStreamMessage(nil, page))
+		if err == nil && i == 0 && s.cluster != nil {
+			err = s.cluster.ContinueRange(stream.Context(), request)
+		}
+		if err != nil {
 			return err
 		}
-		rest.KVs = rest.KVs[n:]
+
+		// etcd reads each page only now, at the revision of the first.
+		if s.backend.Status().Compacted > revision {
+			return kv.ErrCompacted
+		}
 	}
-	return sendPage(stream, s.toWire(rest))
+	return stream.SendMsg(rangeStreamMessage(s.headerAt(whole.Revision), pages[last]))
 }
 
-// pageLength returns how many of pairs fit in the next RangeStream message.
-func pageLength(pairs []kv.KeyValue) (n int) {
-	for bytes := 0; n < min(len(pairs), maxPageKeys) && bytes < maxPageBytes; n++ {
-		bytes += len(pairs[n].Key) + len(pairs[n].Value)
+// readForStream executes r, and charges its result to the stream's client until the stream ends.
+func (s *service) readForStream(stream grpc.ServerStream, r kv.RangeRequest) (whole kv.RangeResponse, err error) {
+	// The result aliases the store's strings, so only one page at a time is copied.
+	read := func() (kv.RangeResponse, int64, error) {
+		resp, err := s.backend.Do(stream.Context(), r)
+		result, _ := resp.(kv.RangeResponse)
+		return result, int64(1+len(result.KVs)) * pairBytes, err
 	}
-	return n
-}
-
-// sendPage sends a RangeStreamResponse, whose only field, number 1, is a RangeResponse.
-func sendPage(stream grpc.ServerStream, part any) error {
-	r := newResponse(part)
-	tag := protowire.AppendTag(nil, 1, protowire.BytesType)
-	return sendEncoded(stream, protowire.AppendVarint(tag, uint64(r.size)), r)
+	// A stream that was set up by Register is not a call, and has no budgets.
+	if c, limited := stream.(*call); limited {
+		whole, c.slot, err = scan(c.Context(), &c.server.budgets, c.conn, read)
+	} else {
+		whole, _, err = read()
+	}
+	return whole, err
 }

@@ -13,9 +13,6 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	"google.golang.org/grpc"
-	"google.golang.org/protobuf/proto"
-	"google.golang.org/protobuf/protoadapt"
-	"google.golang.org/protobuf/types/known/wrapperspb"
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/server/backend"
@@ -112,25 +109,6 @@ func (f *fixture) serverStream(method string, request any) grpc.ClientStream {
 	stream := must(f.server.Conn().NewStream(f.ctx, &grpc.StreamDesc{ServerStreams: true}, method))
 	f.noError(errors.Join(stream.SendMsg(request), stream.CloseSend()))
 	return stream
-}
-
-func TestRangeStream(t *testing.T) {
-	withServer(t, Config{}, func(f *fixture) {
-		f.apply(put("a", strings.Repeat("v", maxPageBytes)))
-		for i := range maxPageKeys + 2 {
-			f.apply(put(fmt.Sprint("b", i), ""))
-		}
-
-		stream := f.serverStream("/etcdserverpb.KV/RangeStream", &pb.RangeRequest{Key: []byte("a"), RangeEnd: []byte("z")})
-		var message wrapperspb.BytesValue // has the same encoding as a RangeStreamResponse
-		for _, want := range [][]any{{1, 0, false}, {maxPageKeys, 0, false}, {2, maxPageKeys + 3, true}} {
-			var page pb.RangeResponse
-			f.noError(stream.RecvMsg(&message))
-			f.noError(proto.Unmarshal(message.Value, protoadapt.MessageV2Of(&page)))
-			f.expect("keys, count, header", []any{len(page.Kvs), page.Count, page.Header != nil}, want)
-		}
-		f.expect("end of the stream", stream.RecvMsg(&message), io.EOF)
-	})
 }
 
 func TestSnapshot(t *testing.T) {

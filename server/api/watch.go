@@ -6,6 +6,7 @@ import (
 	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"google.golang.org/protobuf/proto"
 
 	"github.com/castaway-kv/castaway/kv/auth"
 	"github.com/castaway-kv/castaway/kv/watch"
@@ -48,7 +49,7 @@ func (s *service) Watch(stream pb.Watch_WatchServer) error {
 
 // sendWatchResponse sends r with a complete header.
 func (s *service) sendWatchResponse(stream pb.Watch_WatchServer, r watch.Response) error {
-	// The events bypass WatchToWire, which would copy them; see watchResponse.
+	// The events bypass WatchToWire, which would copy them; see directMessage.
 	events := r.Events
 	r.Events = nil
 	if r.Reason != "" && auth.DenialByText(r.Reason) != nil {
@@ -58,11 +59,11 @@ func (s *service) sendWatchResponse(stream pb.Watch_WatchServer, r watch.Respons
 
 	message := WatchToWire(r)
 	s.fillHeader(message.Header)
-	head, err := newResponse(message).appendTo(nil)
+	head, err := proto.Marshal(message)
 	if err != nil {
 		return err
 	}
-	return stream.SendMsg(watchResponse{&s.watchEncoding, head, events})
+	return stream.SendMsg(watchMessage(&s.watchEncoding, head, events))
 }
 
 // receiveWatchRequests passes a client's requests to w until the client closes its side of the stream. While the

@@ -15,6 +15,7 @@ import (
 	"google.golang.org/grpc/balancer/base"
 	"google.golang.org/grpc/connectivity"
 	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/proto"
 
 	"github.com/castaway-kv/castaway/etcdtest/internal/outcome"
 	"github.com/castaway-kv/castaway/etcdtest/internal/process"
@@ -226,7 +227,10 @@ type result struct {
 }
 
 // wireMessage is a response of package etcdserverpb.
-type wireMessage interface{ GetHeader() *pb.ResponseHeader }
+type wireMessage interface {
+	proto.Message
+	GetHeader() *pb.ResponseHeader
+}
 
 // newResult returns the result of a request that the store has executed.
 func newResult(x execution) result {
@@ -247,7 +251,7 @@ func encode(response wireMessage) (r result) {
 	header.ClusterId = 1
 	header.MemberId = 1
 	header.RaftTerm = 1
-	r.wire, r.err = api.Marshal(response)
+	r.wire, r.err = proto.Marshal(response)
 	r.content = r.wire
 	return r
 }
@@ -265,7 +269,7 @@ func receive(ctx context.Context, results <-chan result, reply any) error {
 			case r.err != nil || reply == nil:
 				return r.err
 			default:
-				return api.Unmarshal(r.wire, reply)
+				return proto.Unmarshal(r.wire, reply.(proto.Message))
 			}
 		}
 	}

@@ -7,6 +7,7 @@ import (
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"google.golang.org/grpc"
+	"google.golang.org/protobuf/proto"
 
 	"github.com/castaway-kv/castaway/etcdtest/internal/outcome"
 	"github.com/castaway-kv/castaway/etcdtest/internal/stall"
@@ -93,7 +94,7 @@ func (s *stream) SendMsg(request any) error {
 			m.origin = stall.CallOrigin("")
 			m.origin.Site = stall.SiteOf(stall.JoinCallers(stall.WatchCallers()))
 		}
-		content, err := api.Marshal(w)
+		content, err := proto.Marshal(w)
 		s.client.post(m, content)
 		return err
 	}

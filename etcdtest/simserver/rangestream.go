@@ -1,0 +1,38 @@
+package simserver
+
+import (
+	"context"
+
+	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/raftsim/unit"
+	"github.com/castaway-kv/castaway/server"
+)
+
+// ContinueRange implements api.ClusterBackend. It offers the rest of the stream to faults, as a call of the kind Pages.
+func (m *Member) ContinueRange(ctx context.Context, request kv.RangeRequest) error {
+	c := m.cluster
+	client, label := identifyClient(ctx)
+	released := make(chan error, 1)
+	proceed := func(_ unit.Time, fault CallFault) { released <- fault.Refusal }
+	c.submit(input{member: m.id, client: client, label: label, content: request.String(), schedule: func(at unit.Time) {
+		if !m.hold(ctx, Call{Pages, client, request}, proceed) {
+			proceed(at, CallFault{})
+		}
+	}})
+
+	select {
+	case err := <-released:
+		c.sleep(ctx, c.roundTrip()) // by then, this member has applied any compaction that the fault has committed
+		return err
+	case <-ctx.Done():
+		return ctx.Err()
+	case <-c.closing:
+		return server.ErrStopped
+	}
+}
+
+// BreakStream ends a held call of the kind Pages with the error of a broken connection.
+func (h *HeldCall) BreakStream() {
+	h.member.cluster.RecordFault(h.Text+" is lost after its first message", h.Client)
+	h.Release(CallFault{Refusal: errConnectionLost})
+}
