@@ -56,9 +56,6 @@ func (c *Cluster) ClientAs(user, password string) *clientv3.Client {
 	c.t.Helper()
 	config := c.Config()
 	config.Username, config.Password = user, password
-	if user != "" {
-		config.DialTimeout = c.setupTimeout // which also limits the login
-	}
 	return c.connect(config)
 }
 
@@ -80,7 +77,7 @@ func (c *Cluster) connect(config clientv3.Config) *clientv3.Client {
 	c.t.Helper()
 	var client *clientv3.Client
 	err := c.retryWhileUnavailable(func() (err error) {
-		client, err = clientv3.New(config)
+		client, err = newClientWithin(c.setupTimeout, config)
 		return err
 	})
 	if err != nil && config.Username != "" {
@@ -93,6 +90,20 @@ func (c *Cluster) connect(config clientv3.Config) *clientv3.Client {
 	defer c.mu.Unlock()
 	c.ownClients = append(c.ownClients, client)
 	return client
+}
+
+// newClientWithin is clientv3.New with a timeout for the login. Config.DialTimeout would do that too, but it also
+// determines how long a session waits for its first renewal.
+func newClientWithin(timeout time.Duration, config clientv3.Config) (*clientv3.Client, error) {
+	ctx, cancel := context.WithCancel(context.Background())
+	defer time.AfterFunc(timeout, cancel).Stop()
+	config.Context = ctx
+
+	client, err := clientv3.New(config)
+	if err != nil && ctx.Err() != nil {
+		err = context.DeadlineExceeded
+	}
+	return client, err
 }
 
 // Config returns a client configuration for a program that calls clientv3.New itself. It uses clientv3's defaults,
@@ -179,7 +190,7 @@ func dialOptionsFor(target *url.URL) []grpc.DialOption {
 		return append(owner.DialOptions(), c.exploration.DialOptions(isReliable)...)
 	}
 
-	x := c.clientAt(target.Host, isReliable)
+	x := c.clientAt(target, isReliable)
 	if owner != nil {
 		c.sim.SetProcess(x.name, owner)
 	}
@@ -218,6 +229,8 @@ type client struct {
 	address string
 	// jitter, from -1 to 1, varies the delay before the client reconnects.
 	jitter float64
+	// firstRenewalTimeout is how long the client waits for the first renewal of a lease.
+	firstRenewalTimeout time.Duration
 	// awaitsRenewal is set from an attempt to renew a lease until the next response.
 	awaitsRenewal atomic.Bool
 
@@ -245,8 +258,9 @@ func (c *Cluster) newClient() *client {
 	}
 }
 
-// clientAt returns the client with the given address in memory.
-func (c *Cluster) clientAt(address string, isReliable bool) *client {
+// clientAt returns the client that is dialing target, which has its address in memory.
+func (c *Cluster) clientAt(target *url.URL, isReliable bool) *client {
+	address := target.Host
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	// Forget closed clients first: a new one may have the same address.
@@ -261,6 +275,7 @@ func (c *Cluster) clientAt(address string, isReliable bool) *client {
 		x = c.newClient()
 	}
 	x.address = address
+	x.firstRenewalTimeout = firstRenewalTimeout(dialTimeoutOf(target))
 	x.logins = map[loginKey]*sharedLogin{}
 	x.brokenWatches = map[kv.Span]string{}
 	c.sim.LeaveRecordingTo(x.name)
@@ -421,7 +436,7 @@ func (x *client) aimer() *aim.Injector {
 }
 
 func (x *client) noteGrant(lease *pb.LeaseGrantResponse) {
-	x.cluster.imitation.expectRenewal(x, lease.ID, firstRenewalTimeout)
+	x.cluster.imitation.expectRenewal(x, lease.ID, x.firstRenewalTimeout)
 
 	ttl := kv.TTL(lease.TTL).Duration()
 	if ttl > outcome.MaxTTL && x.name != simserver.Reliable {

@@ -54,8 +54,14 @@ func (l *imitationLog) update(change func(*imitation)) {
 	protocol.Write(record{Imitation: &l.state})
 }
 
-// firstRenewalTimeout is how long clientv3 waits for the first renewal of a lease by default, whatever its TTL.
-const firstRenewalTimeout = 5 * time.Second
+// firstRenewalTimeout returns how long a clientv3 with the given DialTimeout waits for the first renewal of a lease,
+// whatever its TTL.
+func firstRenewalTimeout(dialTimeout time.Duration) time.Duration {
+	if dialTimeout == 0 {
+		return 5 * time.Second
+	}
+	return dialTimeout + time.Second
+}
 
 // expectRenewal counts the session of a lease as lost unless it is called again within the timeout, or x no longer
 // tries to renew anything by then.

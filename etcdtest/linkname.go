@@ -3,9 +3,11 @@ package etcdtest
 import (
 	"net/url"
 	"reflect"
+	"strconv"
 	"time"
+	"unsafe"
 
-	_ "go.etcd.io/etcd/client/v3" // initializes valCtxCh first
+	clientv3 "go.etcd.io/etcd/client/v3"
 	"google.golang.org/grpc"
 
 	"github.com/castaway-kv/castaway/internal/goruntime"
@@ -48,6 +50,22 @@ type perTargetOptions func(...grpc.DialOption) grpc.DialOption
 // DialOptionForTarget implements grpc-go's interface perTargetDialOption.
 func (join perTargetOptions) DialOptionForTarget(target url.URL) grpc.DialOption {
 	return join(dialOptionsFor(&target)...)
+}
+
+// dialTimeoutOf returns the Config.DialTimeout of the clientv3.Client that is dialing target right now, or 0 if the
+// caller is another gRPC client. clientv3 passes that setting to nobody, but it puts its own address into the target.
+func dialTimeoutOf(target *url.URL) time.Duration {
+	address, err := strconv.ParseUint(target.Host, 0, strconv.IntSize)
+	if target.Scheme != "etcd-endpoints" || err != nil {
+		return 0
+	}
+
+	// The address is valid because the client is on the heap, and a caller of this function still uses it.
+	client := *(**clientv3.Client)(unsafe.Pointer(new(uintptr(address))))
+	if config := reflect.ValueOf(client).Elem().FieldByName("cfg"); config.IsValid() {
+		return time.Duration(config.FieldByName("DialTimeout").Int())
+	}
+	return 0
 }
 
 // ownDialOptions is what a program's dial options have set.
