@@ -367,7 +367,7 @@ func (x *client) takeTurn(conn *grpc.ClientConn, own *call) uint64 {
 	return own.turn
 }
 
-// maySkipTurn skips a member after half of the unary calls that fail. Otherwise a retry loop with one call for each
+// maySkipTurn skips a member after half of the requests that fail. Otherwise a retry loop with one call for each
 // member would send the same call to a faulty member forever. That can happen with etcd too, but only to a client that
 // makes no other call. A smaller cluster has no quorum without its faulty member, so it needs no skip.
 func (x *client) maySkipTurn(failedTurn uint64) {
@@ -383,6 +383,21 @@ func (x *client) interceptUnary(
 	ctx context.Context, method string, request, reply any,
 	conn *grpc.ClientConn, invoke grpc.UnaryInvoker, options ...grpc.CallOption,
 ) error {
+	send := x.prepare(method, request, reply, conn, func(ctx context.Context) error {
+		return invoke(ctx, method, request, reply, conn, options...)
+	})
+	if login, ok := request.(*pb.AuthenticateRequest); ok {
+		sendLogin := func(label string) error { return send(ctx, label) }
+		return x.shareLogin(ctx, login, reply.(*pb.AuthenticateResponse), sendLogin)
+	}
+	return send(ctx, pprofLabels(ctx))
+}
+
+// prepare attributes a request to the calling goroutine. It returns a function, for any goroutine, that records the
+// request, injects the fault that is aimed at it, and calls invoke to send it and fill reply.
+func (x *client) prepare(
+	method string, request, reply any, conn *grpc.ClientConn, invoke func(context.Context) error,
+) (send func(ctx context.Context, label string) error) {
 	from := stall.CallOrigin(x.name)
 	content := simserver.RecordedRequest(method, request)
 	attempt := func(ctx context.Context, label string) error {
@@ -392,7 +407,7 @@ func (x *client) interceptUnary(
 		number := x.takeTurn(conn, &call{method: method, label: label, request: request})
 
 		recorded := x.cluster.sim.Recorder().Begin(from, content)
-		err := invoke(withTurn(ctx, turn{number, recorded}), method, request, reply, conn, options...)
+		err := invoke(withTurn(ctx, turn{number, recorded}))
 		recorded.End(recordedResponse(reply), err)
 		if code := status.Code(err); code == codes.Unavailable || code == codes.DeadlineExceeded {
 			x.maySkipTurn(number)
@@ -409,22 +424,14 @@ func (x *client) interceptUnary(
 		return err
 	}
 
-	send := func(label string) (err error) {
-		if aimer := x.aimer(); aimer != nil {
-			err = aimer.Request(ctx, x.name, content, func(ctx context.Context) error { return attempt(ctx, label) })
-		} else {
-			err = attempt(ctx, label)
-		}
+	aimed := x.aimer().Request(x.name, content, method == pb.KV_RangeStream_FullMethodName)
+	return func(ctx context.Context, label string) error {
+		err := aimed(ctx, func(ctx context.Context) error { return attempt(ctx, label) })
 		if lease, ok := reply.(*pb.LeaseGrantResponse); ok && err == nil {
 			x.noteGrant(lease)
 		}
 		return err
 	}
-
-	if login, ok := request.(*pb.AuthenticateRequest); ok {
-		return x.shareLogin(ctx, login, reply.(*pb.AuthenticateResponse), send)
-	}
-	return send(pprofLabels(ctx))
 }
 
 // aimer returns nil unless faults are aimed at x.
@@ -452,6 +459,12 @@ func (x *client) interceptStream(
 	ctx context.Context, d *grpc.StreamDesc, conn *grpc.ClientConn, method string,
 	open grpc.Streamer, options ...grpc.CallOption,
 ) (grpc.ClientStream, error) {
+	if method == pb.KV_RangeStream_FullMethodName {
+		return x.newStreamedRead(ctx, conn, func(ctx context.Context) (grpc.ClientStream, error) {
+			return open(ctx, d, conn, method, options...)
+		}), nil
+	}
+
 	// Without a delay, clientv3's timers for renewing leases and for expiring them would fire at the same instant.
 	time.Sleep(10 * time.Microsecond)
 	if path.Base(method) == "LeaseKeepAlive" {

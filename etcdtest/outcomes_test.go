@@ -119,6 +119,24 @@ func (o observer) firstOfTwo() clientv3.WatchResponse {
 	return <-events
 }
 
+// stream writes eleven keys, and counts those that GetStream returns.
+func (o observer) stream() (keys int, err error) {
+	var puts []clientv3.Op
+	for i := range 11 {
+		puts = append(puts, clientv3.OpPut(fmt.Sprint("stream/", i), ""))
+	}
+	_, _ = o.reliable.Txn(o.ctx).Then(puts...).Commit()
+
+	messages, err := o.client.GetStream(o.ctx, "stream/", clientv3.WithPrefix())
+	if err != nil {
+		return 0, err
+	}
+	for m := range messages {
+		keys, err = keys+len(m.GetKvs()), m.Err()
+	}
+	return keys, err
+}
+
 // errorName returns the name of the first row with an error, or else its text.
 func errorName(err error) string {
 	if status.Code(err) == codes.Unavailable { // etcd's own errors have another type
@@ -166,6 +184,14 @@ var observers = map[*outcome.Outcome]func(observer) bool{
 	outcome.Compacted: func(o observer) bool {
 		_, err := o.client.Get(o.ctx, o.key, clientv3.WithRev(o.write()))
 		return errors.Is(err, rpctypes.ErrCompacted)
+	},
+	outcome.BrokenStream: func(o observer) bool {
+		keys, err := o.stream()
+		return keys == 10 && status.Code(err) == codes.Unavailable
+	},
+	outcome.CompactedStream: func(o observer) bool {
+		keys, err := o.stream()
+		return keys == 10 && errors.Is(err, rpctypes.ErrCompacted)
 	},
 	outcome.HeldMessage: func(o observer) bool {
 		result := make(chan error, 1)

@@ -43,8 +43,8 @@ const (
 	// minutes.
 	LeaseOutage Kind = "lease-outage"
 	// Compaction advances the revision and compacts the store so that a client misses part of the history. It happens
-	// while a watching client is disconnected or just before a read at an old revision. It can also cause a watch event
-	// to arrive without its PrevKv.
+	// while a watching client is disconnected, just before a read at an old revision, or in the middle of a GetStream.
+	// It can also cause a watch event to arrive without its PrevKv.
 	Compaction Kind = "compaction"
 	// TokenExpiry makes one member or all of them reject previously issued auth tokens. It happens only if a client has
 	// logged in.
@@ -64,6 +64,8 @@ const (
 	SlowResponse Kind = "slow-response"
 	// LateWrite lets a write take effect after its client has given up on it and possibly sent other requests.
 	LateWrite Kind = "late-write"
+	// BrokenStream ends the response to clientv3's GetStream with an error after its first message, which has ten keys.
+	BrokenStream Kind = "broken-stream"
 	// WatchGap delays the creation of a watch so that the store changes between a client's read and the start of its
 	// watch. Unless Compaction is turned off, the revisions in between might also be compacted.
 	WatchGap Kind = "watch-gap"
@@ -126,7 +128,7 @@ func Kinds() []Kind {
 	return slices.Concat([]Kind{
 		Partition, Crash, Pause, SlowDisk, Transfer, QuorumLoss, Disconnect, ClientPartition, LeaseOutage, Compaction,
 		TokenExpiry, StartupOutage, LostResponse, LostRequest, SlowResponse, LateWrite, WatchGap, WatchLag,
-		ProgramCrash, ProgramPause, LongOutage,
+		ProgramCrash, ProgramPause, LongOutage, BrokenStream,
 	}, Permanent(), OnRequest())
 }
 

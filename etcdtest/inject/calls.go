@@ -44,7 +44,7 @@ func ofKind(kinds simserver.CallKind) target {
 func withTraits(traits outcome.Traits) target {
 	return func(_ *round, c simserver.Call) bool {
 		request, ok := c.Content.(kv.Request)
-		return ok && outcome.TraitsOf(request).Has(traits)
+		return ok && simserver.AnyCall.Matches(c) && outcome.TraitsOf(request).Has(traits)
 	}
 }
 
@@ -68,6 +68,8 @@ var callFaults = []callFault{
 	{faults.ProgramCrash, []target{fromProcess(simserver.Write), fromProcess(^simserver.Connect)}, 5, (*round).crash},
 	{faults.KeyDeletion, []target{putsLeasedKey, ofKind(simserver.Routine)}, 5, (*round).deleteKey},
 	{faults.Overload, []target{withTraits(outcome.Proposal)}, unlimited, (*round).overload},
+	{faults.BrokenStream, []target{ofKind(simserver.Pages)}, unlimited, (*round).breakStream},
+	{faults.Compaction, []target{ofKind(simserver.Pages)}, 3, (*round).compactBeforeRead},
 }
 
 // injectCallFaults injects faults of one kind until the round is finished. Each waits for its call, however long.
@@ -196,6 +198,10 @@ func (r *round) compactBeforeRead(_ *generator, call *simserver.HeldCall) (strin
 		r.ExecAll("pass-revisions; compact")
 		call.Release(simserver.CallFault{})
 	}
+}
+
+func (*round) breakStream(_ *generator, call *simserver.HeldCall) (string, func()) {
+	return "", call.BreakStream
 }
 
 func hasPrevKV(_ *round, c simserver.Call) bool {

@@ -110,11 +110,16 @@ func (f *fault) lastDuring(wait func()) {
 }
 
 // sendRequest sends the request of c with the fault f, which may be nil.
-func (in *Injector) sendRequest(ctx context.Context, c *call, f *fault, send func(context.Context) error) error {
+func (in *Injector) sendRequest(ctx context.Context, c *call, f *fault, send Sender) error {
 	inFlight, cancel := context.WithCancel(in.active)
 	defer cancel()
+	stage := simserver.AnyCall
+	if f != nil && c.awaitsPages(f.shot.Kind) {
+		stage = simserver.Pages
+	}
+	matches := func(arrived simserver.Call) bool { return stage.Matches(arrived) && c.matches(arrived) }
 	whenHeld := func(inject func(*simserver.HeldCall)) {
-		if held := in.sim.Hold(inFlight, c.matches, 0, 0); held != nil {
+		if held := in.sim.Hold(inFlight, matches, 0, 0); held != nil {
 			inject(held)
 		}
 	}
@@ -148,6 +153,8 @@ func (in *Injector) sendRequest(ctx context.Context, c *call, f *fault, send fun
 		f.start(func() { whenHeld(f.crash) })
 	case faults.Compaction:
 		f.start(func() { whenHeld(f.compactBeforeRead) })
+	case faults.BrokenStream:
+		f.start(func() { whenHeld(f.breakStream) })
 	default:
 		f.start(f.strikeCluster)
 	}
@@ -155,7 +162,7 @@ func (in *Injector) sendRequest(ctx context.Context, c *call, f *fault, send fun
 }
 
 // sendAndStrike injects a shot with FollowsResponse. If the request fails, the site's next call gets the shot.
-func (f *fault) sendAndStrike(ctx context.Context, send func(context.Context) error) error {
+func (f *fault) sendAndStrike(ctx context.Context, send Sender) error {
 	if err := send(ctx); err != nil || f.active.Err() != nil {
 		f.finish()
 		return err
@@ -275,14 +282,23 @@ func (f *fault) crash(held *simserver.HeldCall) {
 }
 
 func (f *fault) compactBeforeRead(held *simserver.HeldCall) {
-	f.hit("the store is compacted before %s's %v", held.Client, f.shot.Site)
+	when := "before"
+	if held.Kind == simserver.Pages {
+		when = "after the first message of"
+	}
+	f.hit("the store is compacted %s %s's %v", when, held.Client, f.shot.Site)
 	f.sim.ExecAll("pass-revisions; compact")
 	held.Release(simserver.CallFault{})
 }
 
+func (f *fault) breakStream(held *simserver.HeldCall) {
+	f.hit("%s gets only the first message of %v", held.Client, f.shot.Site)
+	held.BreakStream()
+}
+
 // cutOffAndSend sends a request during an outage that the caller's leases survive. Unlike the loss of the site's
 // requests, the outage also hits the retries and the clean-up that come from other lines.
-func (f *fault) cutOffAndSend(ctx context.Context, send func(context.Context) error) error {
+func (f *fault) cutOffAndSend(ctx context.Context, send Sender) error {
 	if f.call.HasLease {
 		f.sleep(commitTime) // clientv3 gives up on a new session whose first renewal fails
 	}

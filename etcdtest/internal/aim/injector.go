@@ -151,7 +151,9 @@ type call struct {
 	// holder is the client whose leases the caller relies on. A program may have one client just for its session.
 	holder  *client
 	process *process.Process
-	key     string
+	// goroutine is the ID of the caller.
+	goroutine int
+	key       string
 	// member serves the call if it creates a watcher.
 	member raft.ID
 	// timeout is the time from the start of the call until its deadline, or 0 if it has none.
@@ -178,20 +180,32 @@ func (in *Injector) locked(f func()) {
 	f()
 }
 
-// Request calls send for a request of the named client, and injects the fault that is aimed at that call, if any.
-// request is a result of simserver.RecordedRequest.
-func (in *Injector) Request(ctx context.Context, name string, request any, send func(context.Context) error) error {
+// Sender sends a request, and waits until its response is complete.
+type Sender func(context.Context) error
+
+// Request notes that the calling goroutine is about to make a request with the named client. request is a result of
+// simserver.RecordedRequest. The returned function, which any goroutine may call, calls send and injects the fault that
+// is aimed at the request, if any. in may be nil.
+func (in *Injector) Request(name string, request any, isStreamed bool) func(ctx context.Context, send Sender) error {
+	if in == nil {
+		return func(ctx context.Context, send Sender) error { return send(ctx) }
+	}
 	if r, ok := request.(kv.LeaseRevokeRequest); ok { // the caller no longer relies on this lease
 		in.locked(func() { delete(in.leases, r.ID) })
 	}
 
 	op, class, key := describe(request)
 	c := in.newCall(name, op, class, key, stall.CallerFrames())
-	ctx = in.noteDeadline(ctx, c)
+	c.IsStreamed = isStreamed
 	if r, ok := request.(kv.Request); ok {
 		c.NeedsHistory = class == read && outcome.TraitsOf(r).Has(outcome.NeedsHistory)
 	}
+	return func(ctx context.Context, send Sender) error { return in.perform(ctx, c, send) }
+}
 
+// perform sends the request of c with the fault that is aimed at it, if any.
+func (in *Injector) perform(ctx context.Context, c *call, send Sender) error {
+	ctx = in.noteDeadline(ctx, c)
 	in.awaitHealing(ctx, c.client)
 	if ctx.Err() != nil { // the request never leaves the client, so no fault can hit it
 		return send(ctx)
@@ -250,7 +264,7 @@ func (in *Injector) newCall(name, op, class, key string, frames []goruntime.Fram
 
 	// If this client has had no lease, the caller may rely on that of another client. Prefer the one that the same
 	// goroutine has used last, and then the same process. A touch has no client, so it falls back to any holder.
-	c := &call{client: x, holder: x, process: process.Current(), key: key}
+	c := &call{client: x, holder: x, process: process.Current(), goroutine: goroutine, key: key}
 	if c.client.ttl == 0 {
 		c.holder = cmp.Or(in.lastHolder[goroutine], in.lastHolder[c.process], c.client)
 	}
@@ -292,7 +306,7 @@ func (in *Injector) noteResponse(c *call) {
 
 // noteHolder remembers that the caller has used the client of c, which has a lease. It needs the lock.
 func (in *Injector) noteHolder(c *call) {
-	in.lastHolder[goruntime.CurrentID()] = c.client
+	in.lastHolder[c.goroutine] = c.client
 	in.lastHolder[nil] = c.client
 	if c.process != nil {
 		in.lastHolder[c.process] = c.client

@@ -64,7 +64,7 @@ func (f *fault) suspendBeforeDeadline(ctx context.Context, timer *time.Timer) co
 
 // suspendAndSend sends a request after a pause. It does so even if ctx has ended meanwhile, because a suspended process
 // could not have canceled the request. The caller then still gets the error of ctx.
-func (f *fault) suspendAndSend(ctx context.Context, send func(context.Context) error) error {
+func (f *fault) suspendAndSend(ctx context.Context, send Sender) error {
 	defer f.finish()
 	if timer := goruntime.DeadlineTimer(ctx); f.shot.PrecedesDeadline && timer != nil && timer.Stop() {
 		ctx = f.suspendBeforeDeadline(ctx, timer)

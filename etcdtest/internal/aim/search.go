@@ -69,6 +69,7 @@ const (
 	cutShort     = "the test or the client ended during the fault (call WaitForFaults first)"
 	doesNotWait  = "the test calls neither WaitForFaults nor Eventually"
 	memberNeeded = "the clients couldn't recover without the member that serves the watch"
+	onePage      = "the response fit in one message (GetStream needs more than ten keys for a second)"
 	tooDeep      = "the call is made only after two faults or a long outage"
 
 	// With these, the fault has found its call, but has not had its effect.
@@ -248,6 +249,8 @@ func (s *Search) AddPass(p Plan, t *Trace) {
 		s.addMiss(last, noEvent)
 	case hasMissed && isReached && last.Kind == faults.IsolatedMember:
 		s.addMiss(last, memberNeeded)
+	case hasMissed && isReached && r.awaitsPages(last.Kind):
+		s.addMiss(last, onePage)
 	case hasMissed:
 		s.addMiss(last, notHit)
 	case t.Unfinished > 0:

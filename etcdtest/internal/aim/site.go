@@ -53,7 +53,7 @@ type Usage struct {
 	// event, and until its last one before the end of the faults.
 	FirstEvent, LastEvent time.Duration
 	// These say which faults apply. HasLease means that the caller has a lease that a fault can outlast.
-	HasLease, HasToken, CanCrash, NeedsHistory bool
+	HasLease, HasToken, CanCrash, NeedsHistory, IsStreamed bool
 	// HasNewDeadline means that a call's deadline is a round time away, and that no earlier call had the same one.
 	// CanGoSilent means that a watcher doesn't require a leader.
 	HasNewDeadline, CanGoSilent bool
@@ -69,6 +69,7 @@ func (u *Usage) addTraits(call *Usage) {
 	u.HasToken = u.HasToken || call.HasToken
 	u.CanCrash = u.CanCrash || call.CanCrash
 	u.NeedsHistory = u.NeedsHistory || call.NeedsHistory
+	u.IsStreamed = u.IsStreamed || call.IsStreamed
 	u.HasNewDeadline = u.HasNewDeadline || call.HasNewDeadline
 	u.CanGoSilent = u.CanGoSilent || call.CanGoSilent
 }
@@ -89,6 +90,11 @@ func functionName(f goruntime.Frame) string {
 
 func (u *Usage) is(classes ...string) bool { return slices.Contains(classes, u.Class) }
 
+// awaitsPages reports whether a kind of fault hits the site's calls in the middle of their streamed response.
+func (u *Usage) awaitsPages(kind faults.Kind) bool {
+	return u.IsStreamed && (kind == faults.BrokenStream || (kind == faults.Compaction && !u.NeedsHistory))
+}
+
 // aimedKind is a kind of fault that can be aimed.
 type aimedKind struct {
 	kind faults.Kind
@@ -105,7 +111,10 @@ var aimedKinds = []aimedKind{
 	{faults.ProgramPause, "pause", false, func(u *Usage) bool {
 		return u.is(write, touch) || (u.is(read) && u.HasLease)
 	}},
-	{faults.Compaction, "compacted", true, func(u *Usage) bool { return u.is(watcher) || u.NeedsHistory }},
+	{faults.Compaction, "compacted", true, func(u *Usage) bool {
+		return u.is(watcher) || u.NeedsHistory || u.IsStreamed
+	}},
+	{faults.BrokenStream, "broken", false, func(u *Usage) bool { return u.IsStreamed }},
 	{faults.LeaseOutage, "expiry", false, func(u *Usage) bool { return u.HasLease && !u.is(touch) }},
 	{faults.LostRequest, "lost", false, func(u *Usage) bool { return u.is(read, write) }},
 	{faults.ClientPartition, "partition", false, func(u *Usage) bool { return u.is(read, write) }},

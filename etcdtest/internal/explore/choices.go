@@ -108,6 +108,10 @@ func (r *Run) matters(o *outcome.Outcome, m *message, isAlone bool) bool {
 		return len(r.errorsFor(o, m)) > 0
 	case outcome.StaleRead:
 		return len(r.changes) > 0
+	case outcome.BrokenStream:
+		return r.hasSeveralPages(m)
+	case outcome.CompactedStream: // see compactAll
+		return r.hasSeveralPages(m) && !r.watchesNeighbour
 	case outcome.HeldMessage: // if other messages are ready, serving them first has the same effect
 		return isAlone && m.beforeDeadline(r.config.Bounds.Delay) > 0
 	case outcome.SlowResponse:

@@ -14,6 +14,7 @@ import (
 	"google.golang.org/grpc/balancer"
 	"google.golang.org/grpc/balancer/base"
 	"google.golang.org/grpc/connectivity"
+	healthpb "google.golang.org/grpc/health/grpc_health_v1"
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
 
@@ -145,6 +146,9 @@ func (x *client) interceptUnary(
 		return x.send(ctx, api.RequestFromWire(request), reply)
 	case name == "Status", name == "MemberList", name == "Defragment":
 		return x.send(ctx, query(name), reply)
+	case method == healthpb.Health_Check_FullMethodName: // clientv3 3.8 checks that a new connection is healthy
+		reply.(*healthpb.HealthCheckResponse).Status = healthpb.HealthCheckResponse_SERVING
+		return nil
 	case name != "Authenticate":
 		x.run.abortUnsupported(method)
 	}
@@ -181,12 +185,13 @@ func (r *Run) abortUnsupported(method string) {
 // send sends a request, and waits for its response.
 func (x *client) send(ctx context.Context, request, reply any) error {
 	results := make(chan result, 1)
-	x.postRequest(ctx, request, results)
-	return receive(ctx, results, reply)
+	x.postRequest(ctx, request, results, 0)
+	return await(ctx, results).decode(reply)
 }
 
-// postRequest sends a kv.Request, a query or a touch from a goroutine of the program.
-func (x *client) postRequest(ctx context.Context, request any, results chan result) {
+// postRequest sends a kv.Request, a query or a touch from a goroutine of the program. traits are those that follow
+// from the way in which it is sent.
+func (x *client) postRequest(ctx context.Context, request any, results chan result, traits outcome.Traits) {
 	m := &message{ctx: ctx, body: request, results: results}
 	if x.run.recorder != nil {
 		m.origin = stall.CallOrigin("") // the client might not have a name yet
@@ -194,7 +199,7 @@ func (x *client) postRequest(ctx context.Context, request any, results chan resu
 
 	switch request := request.(type) {
 	case kv.Request:
-		m.traits = outcome.TraitsOf(request) | contextTraits(ctx)
+		m.traits = outcome.TraitsOf(request) | contextTraits(ctx) | traits
 		x.post(m, encodeRequest(request))
 	case query:
 		m.traits = outcome.Message | outcome.Request | outcome.Local.If(request == "Status") | contextTraits(ctx)
@@ -221,6 +226,8 @@ type result struct {
 	// wire is the response in etcd's encoding, unless err is set. content encodes either for a hash.
 	wire, content []byte
 	err           error
+	// pages are the messages of a streamed read. They arrive before err.
+	pages []kv.RangeResponse
 	// If askGoroutine is not nil, this result is not a response. The client stores the ID of its goroutine there, and
 	// continues to wait; see sortMessages.
 	askGoroutine *int
@@ -256,21 +263,25 @@ func encode(response wireMessage) (r result) {
 	return r
 }
 
-// receive waits for a result, and decodes it into reply unless that is nil.
-func receive(ctx context.Context, results <-chan result, reply any) error {
+// decode returns the error of r, or else decodes its response into reply unless that is nil.
+func (r result) decode(reply any) error {
+	if r.err != nil || reply == nil {
+		return r.err
+	}
+	return proto.Unmarshal(r.wire, reply.(proto.Message))
+}
+
+// await waits for a result, or returns one with the error of ctx.
+func await(ctx context.Context, results <-chan result) result {
 	for {
 		select {
 		case <-ctx.Done():
-			return status.FromContextError(ctx.Err()).Err()
+			return result{err: status.FromContextError(ctx.Err()).Err()}
 		case r := <-results:
-			switch {
-			case r.askGoroutine != nil:
-				*r.askGoroutine = goruntime.CurrentID()
-			case r.err != nil || reply == nil:
-				return r.err
-			default:
-				return proto.Unmarshal(r.wire, reply.(proto.Message))
+			if r.askGoroutine == nil {
+				return r
 			}
+			*r.askGoroutine = goruntime.CurrentID()
 		}
 	}
 }

@@ -34,6 +34,8 @@ func (r *Run) apply(m *message, o *outcome.Outcome) {
 		r.serve(m, r.laggingMember(1+r.chooseVariant(len(r.changes))))
 	case outcome.Compacted:
 		r.compactBefore(m)
+	case outcome.BrokenStream, outcome.CompactedStream:
+		r.cutStream(m, o)
 	case outcome.HeldMessage:
 		r.hold(m)
 	case outcome.SlowResponse:
@@ -110,6 +112,10 @@ func (r *Run) perform(m *message, member *machine.Machine) result {
 	request, isStoreRequest := m.body.(kv.Request)
 	if !isStoreRequest {
 		return r.serveQuery(m.body.(query), member)
+	}
+
+	if m.traits.Has(outcome.Streamed) {
+		return r.performStreamed(m, member)
 	}
 
 	executed := r.execute(member, m.client, request)
@@ -242,20 +248,24 @@ func (r *Run) delayResponse(m *message) {
 // operator is the client of the requests that faults make.
 var operator = &client{isOperator: true}
 
-// compactBefore advances the store by two revisions and compacts it. It then serves m. If m stands for watch events or
-// an idle stream, it disconnects the stream instead, which then has to resume after the compaction.
+// compactBefore compacts the store and then serves m. If m stands for watch events or an idle stream, it disconnects
+// the stream instead, which then has to resume after the compaction.
 func (r *Run) compactBefore(m *message) {
-	if !r.watchesNeighbour { // a watch on the neighbour's key would notice revisions without events
-		r.execute(r.machine, operator, outcome.PassRevision)
-		r.execute(r.machine, operator, outcome.PassRevision)
-	}
-	r.compact(m, r.machine.Store().Revision())
-
+	r.compactAll(m)
 	if m.traits.Has(outcome.Events) || m.body == nil {
 		r.disconnect(m.stream)
 	} else {
 		r.serve(m, r.machine)
 	}
+}
+
+// compactAll advances the store by two revisions, and compacts it up to the last.
+func (r *Run) compactAll(m *message) {
+	if !r.watchesNeighbour { // a watch on the neighbour's key would notice revisions without events
+		r.execute(r.machine, operator, outcome.PassRevision)
+		r.execute(r.machine, operator, outcome.PassRevision)
+	}
+	r.compact(m, r.machine.Store().Revision())
 }
 
 func (r *Run) compact(m *message, revision kv.Revision) {

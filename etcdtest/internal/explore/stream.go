@@ -52,7 +52,13 @@ func (x *client) interceptStream(
 	s := &stream{client: x, ctx: ctx, results: make(chan result, 1)}
 	switch {
 	case hasEnded(ctx, conn):
+		if method == pb.KV_RangeStream_FullMethodName {
+			time.Sleep(time.Millisecond) // as in interceptUnary, so that a retry loop lets time pass
+		}
 		return open(ctx, d, conn, method, options...) // which fails
+	case method == pb.KV_RangeStream_FullMethodName:
+		x.recordClose(conn)
+		return &streamedRead{client: x, ctx: ctx, results: s.results}, nil
 	case method == "/etcdserverpb.Watch/Watch":
 		s.traits = outcome.Watch | contextTraits(ctx)&outcome.RequiresLeader
 	case method != "/etcdserverpb.Lease/LeaseKeepAlive":
@@ -74,7 +80,7 @@ func (s *stream) RecvMsg(reply any) error {
 	if len(s.results) > 0 {
 		defer s.client.run.notify() // there is room for the next response
 	}
-	return receive(s.ctx, s.results, reply)
+	return await(s.ctx, s.results).decode(reply)
 }
 
 // SendMsg implements grpc.ClientStream. Only KeepAliveOnce and the creation of a watcher wait for a step.
@@ -83,7 +89,7 @@ func (s *stream) SendMsg(request any) error {
 	w, isWatch := request.(*pb.WatchRequest)
 	switch {
 	case s.isKeepAliveOnce:
-		s.client.postRequest(s.ctx, api.RequestFromWire(request), s.results)
+		s.client.postRequest(s.ctx, api.RequestFromWire(request), s.results, 0)
 		return nil
 	case !isWatch:
 		return s.renew(request)

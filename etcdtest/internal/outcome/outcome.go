@@ -70,6 +70,7 @@ const (
 	Growing                           // a proposal that needs space
 	Linearizable                      // a read that needs a quorum
 	Local                             // a read or a new watcher that a member serves from its own state
+	Streamed                          // a read whose response comes in a stream of messages
 	Unrepeated                        // a request that clientv3 does not repeat after an error
 	Deadline                          // a request whose client gives up within MaxOutage
 	Patient                           // a request whose client waits for longer than RequestTimeout

@@ -18,6 +18,8 @@ func add(o Outcome) *Outcome {
 	return &o
 }
 
+var errBrokenConnection = status.Error(codes.Unavailable, "error reading from server: EOF")
+
 // What happens to a request.
 var (
 	LostResponse = add(Outcome{
@@ -41,6 +43,16 @@ var (
 		Text: "a read of an old revision fails, or a watch is canceled",
 		Err:  rpctypes.ErrGRPCCompacted,
 	})
+	BrokenStream = add(Outcome{
+		Name: "broken stream", Needs: Streamed, Kind: faults.BrokenStream,
+		Text: "`GetStream` returns some of its keys and then an error",
+		Err:  errBrokenConnection,
+	})
+	CompactedStream = add(Outcome{
+		Name: "compacted stream", Needs: Streamed, Kind: faults.Compaction,
+		Text: "`GetStream` returns some of its keys, but its revision is compacted before the rest",
+		Err:  rpctypes.ErrGRPCCompacted,
+	})
 	NewTerm = add(Outcome{
 		Name: "new term or member", Kind: faults.Transfer,
 		Text: "the term, leader, and responding member differ between responses",
@@ -60,7 +72,7 @@ var (
 	BrokenConnection = add(Outcome{
 		Name: "broken connection", Class: Ambiguous, Needs: Request,
 		Text: "a request fails with gRPC's code `Unavailable`, which can happen at any time",
-		Err:  status.Error(codes.Unavailable, "error reading from server: EOF"),
+		Err:  errBrokenConnection,
 	})
 	OwnDeadline = add(Outcome{
 		Name: "missed deadline", Class: Ambiguous, Needs: Deadline,
@@ -89,7 +101,7 @@ var (
 	})
 	LeaderChanged = add(Outcome{
 		Name: "leader change", Class: Refusal, Needs: Linearizable | Unrepeated, Kind: faults.Crash,
-		Text: "the leader changes during a read-only transaction",
+		Text: "the leader changes during a read-only transaction or `GetStream`",
 		Err:  rpctypes.ErrGRPCLeaderChanged,
 	})
 	ProposalDropped = add(Outcome{

@@ -62,6 +62,18 @@ func (p *Process) interceptStream(
 	ctx context.Context, d *grpc.StreamDesc, conn *grpc.ClientConn, method string,
 	open grpc.Streamer, options ...grpc.CallOption,
 ) (_ grpc.ClientStream, err error) {
+	if method == pb.KV_RangeStream_FullMethodName {
+		r := &streamedRead{owner: p, caller: Current()}
+		ctx, r.release = p.own(ctx, conn)
+		r.blockIfDead()
+		if r.ClientStream, err = open(ctx, d, conn, method, options...); err != nil {
+			r.release()
+			r.blockIfDead()
+			return nil, err
+		}
+		return r, nil
+	}
+
 	if caller := Current(); caller.IsDead() && stall.IsInKeepAliveOnce() {
 		caller.BlockIfDead()
 	}
@@ -80,6 +92,36 @@ func (p *Process) interceptStream(
 		return nil, err
 	}
 	return s, nil
+}
+
+// streamedRead is the stream of a call of GetStream. Like a unary call, it never continues after a crash of its caller
+// or of the owner of its client.
+type streamedRead struct {
+	grpc.ClientStream
+	owner, caller *Process
+	release       func()
+}
+
+func (r *streamedRead) blockIfDead() {
+	r.caller.BlockIfDead()
+	r.owner.BlockIfDead()
+}
+
+func (r *streamedRead) SendMsg(request any) error {
+	defer r.blockIfDead()
+	return r.ClientStream.SendMsg(request)
+}
+
+func (r *streamedRead) RecvMsg(reply any) error {
+	err := r.ClientStream.RecvMsg(reply)
+	// Exiting this goroutine of clientv3 would close the program's channel, as if all keys had arrived.
+	if r.caller.awaitUnwinding() || r.owner.awaitUnwinding() {
+		err = status.FromContextError(context.Canceled).Err()
+	}
+	if err != nil {
+		r.release()
+	}
+	return err
 }
 
 // stream falls silent when its process dies. It still ends with its context, so that its client can be closed.

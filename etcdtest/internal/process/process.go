@@ -159,8 +159,15 @@ func (p *Process) Crash(ctx context.Context, downtime time.Duration) {
 // closed, and then exits the calling goroutine. The exception is a goroutine outside any process after Config.TestEnd:
 // BlockIfDead returns then, so that the test's cleanup can use a client of p.
 func (p *Process) BlockIfDead() {
+	if p.awaitUnwinding() {
+		runtime.Goexit()
+	}
+}
+
+// awaitUnwinding is like BlockIfDead, but returns true instead of exiting the goroutine.
+func (p *Process) awaitUnwinding() bool {
 	if !p.IsDead() {
-		return
+		return false
 	}
 
 	caller := Current()
@@ -170,11 +177,11 @@ func (p *Process) BlockIfDead() {
 	select {
 	case <-p.config.TestEnd:
 		if caller == nil {
-			return
+			return false
 		}
 	default:
 	}
 
 	<-p.config.Unwind
-	runtime.Goexit()
+	return true
 }

@@ -31,7 +31,7 @@ function only(kind: string, seeds: number): RunOptions {
   const kinds =
     `partition crash pause slow-disk transfer quorum-loss disconnect client-partition lease-outage compaction
     token-expiry startup-outage lost-response lost-request slow-response late-write watch-gap watch-lag program-crash
-    program-pause silent-member isolated-member dead-connection`.split(/\s+/);
+    program-pause silent-member isolated-member dead-connection broken-stream`.split(/\s+/);
   return { seeds, with: [kind], without: kinds.filter((other) => other !== kind) };
 }
 
