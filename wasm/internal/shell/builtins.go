@@ -89,7 +89,7 @@ func (p *Process) options(spec string) (values map[byte]string, operands []strin
 
 var echoOptions = regexp.MustCompile(`^-[neE]+$`)
 
-func echo(_ context.Context, p *Process) int {
+func echo(ctx context.Context, p *Process) int {
 	args := p.Args
 	options := ""
 	// Only leading words made of -n, -e and -E are options. Of -e and -E, the last one counts.
@@ -100,7 +100,10 @@ func echo(_ context.Context, p *Process) int {
 
 	text := strings.Join(args, " ")
 	if strings.LastIndexByte(options, 'e') > strings.LastIndexByte(options, 'E') {
-		text = interpretEscapes(text, false)
+		text = p.task.interpretEscapes(text, echoEscapes)
+	}
+	if ctx.Err() != nil {
+		return Interrupted
 	}
 	if !strings.Contains(options, "n") {
 		text += "\n"
@@ -121,29 +124,32 @@ func printf(ctx context.Context, p *Process) int {
 	args := p.Args[1:]
 	status := 0
 	literals := conversion.Split(format, -1)
+	for i, literal := range literals {
+		literals[i] = p.task.interpretEscapes(literal, formatEscapes)
+	}
 	verbs := conversion.FindAllString(format, -1)
 	for ctx.Err() == nil && p.task.spendBytes(len(format)) { // the format is reused while there are arguments
 		before := len(args)
 		var out strings.Builder
 		for i, verb := range verbs {
-			out.WriteString(interpretEscapes(literals[i], true))
+			out.WriteString(literals[i])
 			arg := ""
 			if len(args) > 0 && !strings.HasSuffix(verb, "%") {
 				arg = args[0]
 				args = args[1:]
 			}
-			text, ok := convert(verb, arg)
+			text, ok := p.convert(verb, arg)
 			if !ok {
 				p.Errorf("printf: %s: invalid number\n", arg)
 				status = 1
 			}
-			if !p.task.spendBytes(len(text)) {
+			if ctx.Err() != nil || !p.task.spendBytes(len(text)) {
 				return statusUsage
 			}
 			out.WriteString(text)
 		}
 
-		p.Printf("%s%s", &out, interpretEscapes(literals[len(verbs)], true))
+		p.Printf("%s%s", &out, literals[len(verbs)])
 		// A format that takes no arguments is printed only once.
 		if len(args) == 0 || len(args) == before {
 			break
@@ -153,14 +159,14 @@ func printf(ctx context.Context, p *Process) int {
 }
 
 // convert formats one argument of printf. ok is false if it should be a number, but is none.
-func convert(verb, arg string) (text string, ok bool) {
+func (p *Process) convert(verb, arg string) (text string, ok bool) {
 	switch verb[len(verb)-1] {
 	case '%':
 		return "%", true
 	case 's':
 		return fmt.Sprintf(verb, arg), true
 	case 'b':
-		return interpretEscapes(arg, false), true
+		return p.task.interpretEscapes(arg, argumentEscapes), true
 	default:
 		n, err := strconv.ParseInt(arg, 0, 64)
 		return fmt.Sprintf(verb, n), err == nil || arg == ""

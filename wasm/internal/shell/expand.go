@@ -157,7 +157,9 @@ func (e *expansion) addParts(ctx context.Context, parts []syntax.WordPart, escap
 			e.add(unescape(p.Value, escapable))
 		case *syntax.SglQuoted:
 			if p.Dollar {
-				e.add(interpretEscapes(p.Value, true))
+				// Bash's strings end at the first NUL.
+				text, _, _ := strings.Cut(e.runner.task.interpretEscapes(p.Value, quoteEscapes), "\x00")
+				e.add(text)
 			} else {
 				e.add(p.Value)
 			}
@@ -209,28 +211,6 @@ func unescape(text, escapable string) string {
 		out.WriteByte(text[i])
 	}
 	return out.String()
-}
-
-// escape matches an escape sequence of printf, echo -e and $'…'.
-var escape = regexp.MustCompile(`\\(?:[abfnrtv\\"']|x[0-9a-fA-F]{1,2}|0[0-7]{0,3}|[1-7][0-7]{0,2})`)
-
-// interpretEscapes replaces sequences such as \n and \x41. With quotes, it also replaces \" and \'.
-func interpretEscapes(text string, quotes bool) string {
-	return escape.ReplaceAllStringFunc(text, func(s string) string {
-		if !quotes && (s == `\"` || s == `\'`) {
-			return s
-		}
-		if i := strings.IndexByte(`abfnrtv\"'`, s[1]); i >= 0 {
-			return "\a\b\f\n\r\t\v\\\"'"[i : i+1]
-		}
-
-		// The sequence is octal, or else hexadecimal after its x.
-		n, err := strconv.ParseUint(s[1:], 8, 16)
-		if err != nil {
-			n, _ = strconv.ParseUint(s[2:], 16, 8)
-		}
-		return string([]byte{byte(n)})
-	})
 }
 
 // calculate evaluates the expression in $(( … )).

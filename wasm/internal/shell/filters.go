@@ -305,18 +305,19 @@ func tail(ctx context.Context, p *Process) int {
 	return 0
 }
 
+// unsupportedSet matches a set of tr that has a range, a class, or an unknown escape sequence.
+var unsupportedSet = regexp.MustCompile(`(?s)[^-].*-.*[^-]|\[:|\\[^abfnrtv0-7[:punct:]]`)
+
 func tr(ctx context.Context, p *Process) int {
 	options, sets, ok := p.options("d")
-	isRange := func(set string) bool {
-		return strings.Contains(strings.Trim(set, "-"), "-") || strings.Contains(set, "[:")
-	}
 	hasSets := len(sets) == 2-len(options) && !slices.Contains(sets, "") // -d takes only one
-	if !ok || !hasSets || slices.ContainsFunc(sets, isRange) || len(sets[0]) > maxPatternBytes || p.Interactive() {
+	isSimple := !slices.ContainsFunc(sets, unsupportedSet.MatchString)
+	if !ok || !hasSets || !isSimple || len(sets[0]) > maxPatternBytes || p.Interactive() {
 		return p.usage("tr CHARACTERS CHARACTERS or tr -d CHARACTERS, without ranges" + piped)
 	}
 
-	from := interpretEscapes(sets[0], false)
-	to := interpretEscapes(sets[len(sets)-1], false)
+	from := p.task.interpretEscapes(sets[0], trEscapes)
+	to := p.task.interpretEscapes(sets[len(sets)-1], trEscapes)
 	text, err := p.ReadAll(ctx)
 	var out []byte
 	for _, c := range []byte(text) {

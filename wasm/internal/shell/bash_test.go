@@ -1,0 +1,62 @@
+package shell
+
+import (
+	"strings"
+	"testing"
+	"testing/synctest"
+)
+
+// runScript types the lines of a script one by one, and returns what they print.
+func runScript(t *testing.T, script string) (stdout, stderr string) {
+	synctest.Test(t, func(*testing.T) {
+		s := NewSession(Config{Emit: func(e Event) {
+			if e.Kind == Stdout {
+				stdout += e.Text + "\n"
+			} else if e.Kind == Stderr {
+				stderr += e.Text + "\n"
+			}
+		}})
+		defer s.Close()
+		for line := range strings.SplitSeq(script, "\n") {
+			s.Input(line)
+			synctest.Wait()
+		}
+	})
+	return stdout, stderr
+}
+
+// Each script prints what it does in bash 5.2 with a UTF-8 locale.
+func TestSameAsBash(t *testing.T) {
+	for _, c := range []struct{ script, want string }{
+		{`echo $'\u00e9f\U1F600\e\E\x414\?\"\''`, "éf😀\x1b\x1bA4?\"'"},
+		{`echo $'\cA\cz\c?\c\\n\c['`, "\x01\x1a\x7f\x1cn\x1b"},
+		{`echo $'a\0b'c $'a\x00b' $'a\u0z' $'a\c@b' $'a\400b'`, "ac a a a a"},
+		{`echo $'\0101 \1011 \18 \777'`, "\b1 A1 \x018 \xff"},
+		{`echo $'\q \8 \xg \u \\n \x5cn'`, `\q \8 \xg \u \n \n`},
+		{`echo -e '\u00e9\e \0101 \101 \" a\0b'`, "é\x1b A \\101 \\\" a\x00b"},
+		{`printf '\u00e9\e \0101 \101 \" \c \x25s\n'`, "é\x1b \b1 A \" \\c %s"},
+		{`printf '%b\n' '\u00e9\e \0101 \101 \"'`, "é\x1b A A \\\""},
+		{`echo 'a\"A1' | tr -d '\"\101'`, `a\1`},
+	} {
+		if stdout, stderr := runScript(t, c.script); stdout != c.want+"\n" || stderr != "" {
+			t.Errorf("%s\nprints %q and the error %q, want %q", c.script, stdout, stderr, c.want)
+		}
+	}
+}
+
+// A script that would print something else than in bash gets an error that names the reason, and prints nothing.
+func TestRefusesWhatWouldDiffer(t *testing.T) {
+	for reason, scripts := range map[string][]string{
+		"no escape sequence": {
+			`echo $'\ud800'`, `echo $'\U110000'`, `echo $'\x{41}'`, `echo $'\cé'`, `echo -e 'a\cb'`, `printf 'a\x'`,
+			`printf %b 'a\cb'`,
+		},
+		"tr: this terminal supports only": {`echo e | tr '\e' x`, `echo A | tr '\x41' x`, `echo b | tr a-c x`},
+	} {
+		for _, script := range scripts {
+			if stdout, stderr := runScript(t, script); stdout != "" || !strings.Contains(stderr, reason) {
+				t.Errorf("%s\nprints %q and the error %q, want only an error with %q", script, stdout, stderr, reason)
+			}
+		}
+	}
+}
