@@ -37,6 +37,11 @@ func TestSameAsBash(t *testing.T) {
 		{`printf '\u00e9\e \0101 \101 \" \c \x25s\n'`, "é\x1b \b1 A \" \\c %s"},
 		{`printf '%b\n' '\u00e9\e \0101 \101 \"'`, "é\x1b A A \\\""},
 		{`echo 'a\"A1' | tr -d '\"\101'`, `a\1`},
+
+		{`export a=1 b=$a; echo "[$b]"`, "[]"},
+		{`a=0; export a=1 b=$(echo $a) c=$((a + 5)) a+=$a a; echo $a $b $c`, "10 0 5"},
+		{`a=1 b=$a; c=2 d=$c sh -c 'echo $d'; echo $b`, "2\n1"},
+		{`a=$(exit 3) b=$?; echo $? $b; $(exit 4); echo $?; export a=$(false); echo $?`, "3 3\n4\n0"},
 	} {
 		if stdout, stderr := runScript(t, c.script); stdout != c.want+"\n" || stderr != "" {
 			t.Errorf("%s\nprints %q and the error %q, want %q", c.script, stdout, stderr, c.want)

@@ -22,8 +22,6 @@ type expansion struct {
 	// current is the field that is being built. started is set if it exists, even if it is empty.
 	current strings.Builder
 	started bool
-	// status is the exit status of the last command substitution.
-	status int
 }
 
 // The characters that a backslash escapes, by context.
@@ -68,13 +66,9 @@ func (r *runner) expandFields(ctx context.Context, words []*syntax.Word) []strin
 	return e.fields
 }
 
+// expandText expands a word, which may be nil, without splitting it.
 func (r *runner) expandText(ctx context.Context, word *syntax.Word) string {
-	return (&expansion{runner: r}).text(ctx, word)
-}
-
-// text expands a word, which may be nil, without splitting it.
-func (e *expansion) text(ctx context.Context, word *syntax.Word) string {
-	e.current.Reset()
+	e := expansion{runner: r}
 	if word != nil {
 		e.addParts(ctx, word.Parts, unquoted)
 	}
@@ -176,18 +170,24 @@ func (e *expansion) addParts(ctx context.Context, parts []syntax.WordPart, escap
 				e.addDefault(ctx, p.Exp.Word, escapable)
 			}
 		case *syntax.CmdSubst:
-			var out strings.Builder
-			sub := e.runner.subshell()
-			sub.stdout = &capture{&out, sub.task, func() {}}
-			sub.inSubstitution = true
-			e.status = sub.runList(ctx, p.Stmts)
-			e.addExpanded(ctx, strings.TrimRight(out.String(), "\n"), escapable)
+			e.addExpanded(ctx, e.runner.substitute(ctx, p.Stmts), escapable)
 		case *syntax.ArithmExp:
 			e.add(strconv.FormatInt(e.runner.calculate(ctx, p.X), 10))
 		default:
 			panic(fmt.Sprintf("shell: checkSupported has accepted a %T", p))
 		}
 	}
+}
+
+// substitute runs the statements in $(…), and returns their output.
+func (r *runner) substitute(ctx context.Context, statements []*syntax.Stmt) string {
+	var out strings.Builder
+	sub := r.subshell()
+	sub.stdout = &capture{&out, sub.task, func() {}}
+	sub.inSubstitution = true
+	r.status = sub.runList(ctx, statements)
+	r.substitutionStatus = r.status
+	return strings.TrimRight(out.String(), "\n")
 }
 
 // addDefault adds the word in ${NAME:-word}. Unlike in other words, blanks in its unquoted text separate fields.

@@ -25,6 +25,8 @@ type runner struct {
 	source string
 	// status is $?.
 	status int
+	// substitutionStatus is the exit status of the current command's last $(…), or 0 if it has had none.
+	substitutionStatus int
 	// nesting counts the enclosing commands that run other commands, such as sh -c.
 	nesting int
 	// sleepState, if not empty, is the state with which sleep blocks.
@@ -199,7 +201,7 @@ func (r *runner) runCompound(ctx context.Context, command syntax.Command) int {
 		return r.subshell().runList(ctx, c.Stmts)
 	case *syntax.DeclClause:
 		// The only declaration that is supported is export.
-		r.assign(ctx, c.Args, true)
+		r.export(ctx, c.Args)
 		return 0
 	case *syntax.IfClause:
 		for ; c != nil; c = c.Else {
@@ -300,9 +302,11 @@ func (r *runner) runCall(ctx context.Context, c *syntax.CallExpr) int {
 		}
 	}
 
+	r.substitutionStatus = 0
 	args := r.expandFields(ctx, c.Args)
 	if len(args) == 0 {
-		return r.assign(ctx, c.Assigns, false)
+		r.assign(ctx, c.Assigns, false)
+		return r.substitutionStatus
 	}
 	if len(c.Assigns) > 0 && args[0] != "read" { // IFS= read must set a variable of this shell
 		r = r.subshell()

@@ -83,18 +83,31 @@ func (r *runner) alias(name string) string {
 	return r.variable(aliasPrefix + name).value
 }
 
-// assign makes assignments, and returns the exit status of their last command substitution.
-func (r *runner) assign(ctx context.Context, assignments []*syntax.Assign, export bool) int {
-	e := expansion{runner: r}
+// assign makes assignments from left to right, so each one sees those before it.
+func (r *runner) assign(ctx context.Context, assignments []*syntax.Assign, export bool) {
 	for _, a := range assignments {
-		value := e.text(ctx, a.Value)
-		// Naked is export NAME without a value, which keeps the old one.
-		if a.Naked || a.Append {
-			value = r.variable(a.Name.Value).value + value
-		}
-		if ctx.Err() == nil && r.task.spendBytes(len(value)) {
-			r.set(a.Name.Value, value, export)
-		}
+		r.assignValue(ctx, a, r.expandText(ctx, a.Value), export)
 	}
-	return e.status
+}
+
+// export makes the assignments of an export command. Because they are its arguments, all are expanded first.
+func (r *runner) export(ctx context.Context, assignments []*syntax.Assign) {
+	var values []string
+	for _, a := range assignments {
+		values = append(values, r.expandText(ctx, a.Value))
+	}
+	for i, a := range assignments {
+		r.assignValue(ctx, a, values[i], true)
+	}
+}
+
+// assignValue makes an assignment whose right side has been expanded to value.
+func (r *runner) assignValue(ctx context.Context, a *syntax.Assign, value string, export bool) {
+	// Naked is export NAME without a value, which keeps the old one.
+	if a.Naked || a.Append {
+		value = r.variable(a.Name.Value).value + value
+	}
+	if ctx.Err() == nil && r.task.spendBytes(len(value)) {
+		r.set(a.Name.Value, value, export)
+	}
 }
