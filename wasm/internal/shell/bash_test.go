@@ -42,6 +42,16 @@ func TestSameAsBash(t *testing.T) {
 		{`a=0; export a=1 b=$(echo $a) c=$((a + 5)) a+=$a a; echo $a $b $c`, "10 0 5"},
 		{`a=1 b=$a; c=2 d=$c sh -c 'echo $d'; echo $b`, "2\n1"},
 		{`a=$(exit 3) b=$?; echo $? $b; $(exit 4); echo $?; export a=$(false); echo $?`, "3 3\n4\n0"},
+
+		{`printf '[%s]' ${u:-'a  b'} "${u:-"a  b"}" ${u:-a  b} "${u:-$(echo 'a\b')}"`, `[a  b][a  b][a][b][a\b]`},
+		{`a=x~ b='~' c=x\:~; echo $a $b $c --d=~/x x:~ \~ ""~`, "x~ ~ x:~ --d=~/x x:~ ~ ~"},
+		{"cat <<EOF\n~ a=~ {a,b} 'c'\nEOF", "~ a=~ {a,b} 'c'"},
+		{`a={1,2}; export b='{1,2}'; HOME=/h; echo $a $b ${HOME:-x}`, "{1,2} {1,2} /h"},
+		{"x=$'a\\tb'; cat <<-EOF\n\t$x\tc\n\t\td\\\n\te\n\tEOF", "a\tb\tc\nd\te"},
+		{`IFS= read -r a <<<' a\ '; read b <<<' b '; echo "[$a][$b]"`, `[ a\ ][b]`},
+		{`printf 'a\0b\n' | { read a; echo $a; }`, "ab"},
+		{`x=' -5 '; echo $((010 + 0x10 + x)) $(($u + 1)) $((2 * ($u - 1))) $((u * 2)) $(($u))`, "19 1 -2 0 0"},
+		{`printf '%4s|%-4s|%2s|%03d|%x|%d\n' é é '' 010 -1`, "  é|é  |  |008|ffffffffffffffff|0"},
 	} {
 		if stdout, stderr := runScript(t, c.script); stdout != c.want+"\n" || stderr != "" {
 			t.Errorf("%s\nprints %q and the error %q, want %q", c.script, stdout, stderr, c.want)
@@ -57,6 +67,33 @@ func TestRefusesWhatWouldDiffer(t *testing.T) {
 			`printf %b 'a\cb'`,
 		},
 		"tr: this terminal supports only": {`echo e | tr '\e' x`, `echo A | tr '\x41' x`, `echo b | tr a-c x`},
+		"no single quotes in the default": {
+			`echo "${u:-'a b'}"`, `echo ${u:-"${v:-'a'}"}`, "cat <<EOF\n${u:-$'a'}\nEOF",
+		},
+		"no backslashes in the default": {`echo "${u:-a\}b}"`, `echo "${u:-"a\b"}"`, `echo ${u:-a\ b c}`},
+		"no IFS": {
+			`IFS=; x='a  b'; echo $x`, `export IFS=; echo`, `for IFS in ,; do echo; done`, `read IFS <<<,; echo`,
+		},
+		"no <<- with an expansion": {
+			"x=$'\\ta'; cat <<-EOF\n\t$x\n\tEOF", "cat <<-EOF\n$(printf 'a\\n\\tb')\nEOF", "cat <<-EOF\n$u\ta\nEOF",
+		},
+		"no home directory": {
+			`a=~; echo $a`, `export a=$a:~/bin`, `echo a=~`, `echo ~root`, `echo ~+`, `echo ${u:-~}`, `cat <<<~`,
+			`for a in ~/b; do echo; done`,
+		},
+		"is not an integer": {
+			`echo $((1_000))`, `echo $((0b11))`, `x=0o7; echo $((x))`, `x=$'5\r'; echo $((x))`, `echo $(($u * 2))`,
+			`echo $((2 * $u + 1))`,
+		},
+		"backslashes in $((":                  {`echo $(('1'))`, `echo $((\1))`},
+		"no lists in braces":                  {`export a={1..3}`, `export j={"a":1,"b":2}`},
+		"no NUL bytes":                        {`a=$(printf 'a\0b'); echo`},
+		"replace it with a value":             {`echo ${HOME:-a}`, `SECONDS=0; echo $SECONDS`, `echo "$@"`, `echo $BASH`},
+		"no assignments in front of":          {`a=1 unset b; echo`, `a=1 exit; echo`},
+		"no declarations":                     {`export`},
+		"if the line has a backslash":         {`read a <<<'a\b'; echo $a`},
+		"printf: 1_0: invalid number":         {`printf %d 1_0 >/dev/null`},
+		"printf: this terminal supports only": {`printf -v a b`, `printf %05s a`, `printf %5b a`},
 	} {
 		for _, script := range scripts {
 			if stdout, stderr := runScript(t, script); stdout != "" || !strings.Contains(stderr, reason) {

@@ -1,6 +1,7 @@
 package shell
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -53,6 +54,8 @@ func (p *Process) usage(forms string) int {
 	return statusUsage
 }
 
+func isOption(arg string) bool { return len(arg) > 1 && arg[0] == '-' }
+
 // options splits p.Args into options of one letter and operands. In spec, a colon follows each option that has a
 // value. ok is false if there is any other option.
 // In values, an option without a value maps to "set".
@@ -60,7 +63,7 @@ func (p *Process) options(spec string) (values map[byte]string, operands []strin
 	values = map[byte]string{}
 	for i := 0; i < len(p.Args); i++ {
 		arg := p.Args[i]
-		if len(arg) < 2 || arg[0] != '-' {
+		if !isOption(arg) {
 			operands = append(operands, arg)
 			continue
 		}
@@ -112,11 +115,11 @@ func echo(ctx context.Context, p *Process) int {
 	return 0
 }
 
-var conversion = regexp.MustCompile(`%(?:[-0]?\d{0,3}[sdxb%])?`)
+var conversion = regexp.MustCompile(`%(?:[-0]?\d{0,3}[dx]|-?(?:[1-9]\d{0,2})?s|[b%])?`)
 
 func printf(ctx context.Context, p *Process) int {
 	// The pattern matches a lone % where a conversion is not supported.
-	if len(p.Args) == 0 || slices.Contains(conversion.FindAllString(p.Args[0], -1), "%") {
+	if len(p.Args) == 0 || isOption(p.Args[0]) || slices.Contains(conversion.FindAllString(p.Args[0], -1), "%") {
 		return p.usage("printf FORMAT [ARGUMENT…], with %s, %d, %x, and %b")
 	}
 
@@ -164,12 +167,17 @@ func (p *Process) convert(verb, arg string) (text string, ok bool) {
 	case '%':
 		return "%", true
 	case 's':
-		return fmt.Sprintf(verb, arg), true
+		// Bash measures the width in bytes and Go in characters, so pad a stand-in with one character for each byte.
+		standIn := strings.Repeat("x", len(arg))
+		return strings.Replace(fmt.Sprintf(verb, standIn), standIn, arg, 1), true
 	case 'b':
 		return p.task.interpretEscapes(arg, argumentEscapes), true
+	case 'x':
+		n, ok := parseInteger(cmp.Or(arg, "0"))
+		return fmt.Sprintf(verb, uint64(n)), ok
 	default:
-		n, err := strconv.ParseInt(arg, 0, 64)
-		return fmt.Sprintf(verb, n), err == nil || arg == ""
+		n, ok := parseInteger(cmp.Or(arg, "0"))
+		return fmt.Sprintf(verb, n), ok
 	}
 }
 
@@ -274,12 +282,20 @@ func jump(_ context.Context, p *Process) int {
 }
 
 func read(ctx context.Context, p *Process) int {
-	_, names, ok := p.options("r")
+	options, names, ok := p.options("r")
 	if !ok || len(names) != 1 || !syntax.ValidName(names[0]) || p.Interactive() {
 		return p.usage("read [-r] NAME" + piped)
 	}
+
 	line, err := p.ReadLine(ctx)
-	p.set(names[0], strings.Trim(line, " \t"), false)
+	if options['r'] == "" && strings.Contains(line, `\`) {
+		return p.usage("read -r NAME, if the line has a backslash")
+	}
+	line = strings.ReplaceAll(line, "\x00", "")
+	if !p.keepsBlanks {
+		line = strings.Trim(line, " \t")
+	}
+	p.set(names[0], line, false)
 	return statusOf(err == nil)
 }
 

@@ -1,6 +1,7 @@
 package shell
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"regexp"
@@ -91,12 +92,22 @@ func (r *runner) expandHereDocument(ctx context.Context, redirect *syntax.Redire
 		return e.current.String()
 	}
 
-	// <<- removes the tabs at the start of each line.
-	var text strings.Builder
-	for line := range strings.Lines(e.current.String()) {
-		text.WriteString(strings.TrimLeft(line, "\t"))
+	// Bash removes only the tabs that were written, not those that an expansion has brought to the start of a line.
+	_, written := removeIndentation(unquotedText(redirect.Hdoc))
+	text, removed := removeIndentation(e.current.String())
+	if removed != written {
+		r.task.refuse("this terminal has no <<- with an expansion that puts a tab at the start of a line; use <<")
 	}
-	return text.String()
+	return text
+}
+
+// removeIndentation removes the tabs at the start of each line, and counts them.
+func removeIndentation(text string) (rest string, tabs int) {
+	var out strings.Builder
+	for line := range strings.Lines(text) {
+		out.WriteString(strings.TrimLeft(line, "\t"))
+	}
+	return out.String(), len(text) - out.Len()
 }
 
 func (e *expansion) add(text string) {
@@ -162,9 +173,7 @@ func (e *expansion) addParts(ctx context.Context, parts []syntax.WordPart, escap
 			e.addParts(ctx, p.Parts, inDoubleQuotes)
 		case *syntax.ParamExp:
 			// Exp is nil for $NAME. The only other form that is supported is ${NAME:-default}.
-			if p.Exp == nil {
-				e.addExpanded(ctx, e.runner.expandVariable(p.Param.Value), escapable)
-			} else if value := e.runner.variable(p.Param.Value).value; value != "" {
+			if value := e.runner.expandVariable(p.Param.Value); value != "" || p.Exp == nil {
 				e.addExpanded(ctx, value, escapable)
 			} else if p.Exp.Word != nil {
 				e.addDefault(ctx, p.Exp.Word, escapable)
@@ -172,7 +181,7 @@ func (e *expansion) addParts(ctx context.Context, parts []syntax.WordPart, escap
 		case *syntax.CmdSubst:
 			e.addExpanded(ctx, e.runner.substitute(ctx, p.Stmts), escapable)
 		case *syntax.ArithmExp:
-			e.add(strconv.FormatInt(e.runner.calculate(ctx, p.X), 10))
+			e.add(strconv.FormatInt(e.runner.calculate(ctx, p.X, true), 10))
 		default:
 			panic(fmt.Sprintf("shell: checkSupported has accepted a %T", p))
 		}
@@ -187,13 +196,16 @@ func (r *runner) substitute(ctx context.Context, statements []*syntax.Stmt) stri
 	sub.inSubstitution = true
 	r.status = sub.runList(ctx, statements)
 	r.substitutionStatus = r.status
+	if strings.Contains(out.String(), "\x00") {
+		r.task.refuse("this terminal has no NUL bytes in $(…), which bash would drop; use a pipe")
+	}
 	return strings.TrimRight(out.String(), "\n")
 }
 
 // addDefault adds the word in ${NAME:-word}. Unlike in other words, blanks in its unquoted text separate fields.
 func (e *expansion) addDefault(ctx context.Context, word *syntax.Word, escapable string) {
 	for i, part := range word.Parts {
-		if literal, ok := part.(*syntax.Lit); ok && !strings.Contains(literal.Value, `\`) {
+		if literal, ok := part.(*syntax.Lit); ok {
 			e.addExpanded(ctx, literal.Value, escapable)
 		} else {
 			e.addParts(ctx, word.Parts[i:i+1], escapable)
@@ -213,16 +225,18 @@ func unescape(text, escapable string) string {
 	return out.String()
 }
 
-// calculate evaluates the expression in $(( … )).
-func (r *runner) calculate(ctx context.Context, expression syntax.ArithmExpr) int64 {
+// calculate evaluates the expression in $(( … )). Bash expands the text before parsing it, so if x is empty, $x + 1 is
+// 1 but $x * 2 is an error. isOptional is set where a missing operand acts like 0.
+func (r *runner) calculate(ctx context.Context, expression syntax.ArithmExpr, isOptional bool) int64 {
 	switch x := expression.(type) {
 	case *syntax.ParenArithm:
-		return r.calculate(ctx, x.X)
+		return r.calculate(ctx, x.X, false)
 	case *syntax.UnaryArithm:
 		// checkSupported accepts no unary operator but minus.
-		return -r.calculate(ctx, x.X)
+		return -r.calculate(ctx, x.X, false)
 	case *syntax.BinaryArithm:
-		a, b := r.calculate(ctx, x.X), r.calculate(ctx, x.Y)
+		a := r.calculate(ctx, x.X, x.Op == syntax.Add || x.Op == syntax.Sub)
+		b := r.calculate(ctx, x.Y, false)
 		switch {
 		case x.Op == syntax.Add:
 			return a + b
@@ -241,15 +255,26 @@ func (r *runner) calculate(ctx context.Context, expression syntax.ArithmExpr) in
 	case *syntax.Word:
 		text := r.expandText(ctx, x)
 		if syntax.ValidName(text) {
-			text = r.expandVariable(text)
+			// Without a $, an empty or unset variable always counts as 0.
+			text = cmp.Or(r.expandVariable(text), "0")
 		}
-		n, err := strconv.ParseInt(strings.TrimSpace(text), 0, 64)
-		// An empty or unset variable counts as 0.
-		if err != nil && text != "" {
-			r.task.refuse("%.40q is not an integer", text)
+		n, ok := parseInteger(strings.Trim(text, " \t\n"))
+		if !ok && (text != "" || !isOptional) {
+			r.task.refuse("%.40q is not an integer such as 10, 012, or 0xa", text)
 		}
 		return n
 	default: // the expression is empty
 		return 0
 	}
+}
+
+// integer matches decimal, octal, and hexadecimal numbers. Go would also accept 1_000, 0b1, and 0o7.
+var integer = regexp.MustCompile(`^[-+]?(\d+|0[xX][[:xdigit:]]+)$`)
+
+func parseInteger(text string) (n int64, ok bool) {
+	if !integer.MatchString(text) {
+		return 0, false
+	}
+	n, err := strconv.ParseInt(text, 0, 64)
+	return n, err == nil
 }

@@ -268,10 +268,10 @@ func (p *Process) lineCount() (n int, fromStart, ok bool) {
 	if len(p.Args) == 0 {
 		return 10, false, !p.Interactive()
 	}
-	text, isOption := strings.CutPrefix(strings.Join(p.Args, ""), "-")
+	text, hasDash := strings.CutPrefix(strings.Join(p.Args, ""), "-")
 	text = strings.TrimPrefix(text, "n")
 	n, err := strconv.Atoi(text)
-	return n, strings.HasPrefix(text, "+"), isOption && err == nil && n >= 0 && !p.Interactive()
+	return n, strings.HasPrefix(text, "+"), hasDash && err == nil && n >= 0 && !p.Interactive()
 }
 
 func head(ctx context.Context, p *Process) int {

@@ -195,7 +195,7 @@ func markTxnInput(lines []inputLine, subcommands []string) {
 }
 
 // stateCommands change the shell for the commands after them.
-var stateCommands = []string{"source", ".", "eval", "declare", "readonly", "read", "unset", "alias", "exit"}
+var stateCommands = strings.Fields("source . eval declare readonly read unset alias unalias break continue exit")
 
 // isIndependent reports whether the rest of a paste means the same without the command in text, which was refused. That
 // is so for complete simple commands and pipes that set no variable.

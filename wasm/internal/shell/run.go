@@ -35,6 +35,8 @@ type runner struct {
 	jump string
 	// inSubstitution is set inside $(…).
 	inSubstitution bool
+	// keepsBlanks is set during IFS= read.
+	keepsBlanks bool
 	// loops counts the enclosing loops.
 	loops int
 	// aliases are those that are being expanded.
@@ -308,7 +310,15 @@ func (r *runner) runCall(ctx context.Context, c *syntax.CallExpr) int {
 		r.assign(ctx, c.Assigns, false)
 		return r.substitutionStatus
 	}
-	if len(c.Assigns) > 0 && args[0] != "read" { // IFS= read must set a variable of this shell
+
+	switch {
+	case len(c.Assigns) == 0:
+	case args[0] == "read" && len(c.Assigns) == 1 && c.Assigns[0].Name.Value == "IFS":
+		r.keepsBlanks = true
+		defer func() { r.keepsBlanks = false }()
+	case slices.Contains(stateCommands, args[0]): // they would have no effect in the subshell below
+		r.task.refuse("this terminal has no assignments in front of %s", args[0])
+	default:
 		r = r.subshell()
 		r.assign(ctx, c.Assigns, true)
 	}

@@ -36,14 +36,21 @@ func (r *runner) variable(name string) variable {
 	return r.vars[name]
 }
 
-// systemVariables have a value in a real terminal, but none here. PATH is left out, because tutorials only extend it.
-var systemVariables = strings.Fields(`$ 0 # - _ BASHPID BASH_VERSION EPOCHREALTIME EPOCHSECONDS EUID HOME HOSTNAME
-	HOSTTYPE LINENO LOGNAME OLDPWD OSTYPE PPID PWD RANDOM SECONDS SHELL SHLVL SRANDOM TERM UID USER`)
+var (
+	// systemVariables have a value in a real terminal, but none here until they are set. PATH is left out, because
+	// tutorials only extend it.
+	systemVariables = strings.Fields(`HOME HOSTNAME HOSTTYPE LOGNAME MACHTYPE OLDPWD OPTIND OSTYPE PWD SHELL SHLVL
+		TERM USER`)
+	// bashVariables are computed by bash, whatever has been assigned to them. So are those that start with BASH.
+	bashVariables = strings.Fields(`$ 0 # - _ @ EPOCHREALTIME EPOCHSECONDS EUID GROUPS IFS LINENO PIPESTATUS PPID RANDOM
+		SECONDS SHELLOPTS SRANDOM UID`)
+)
 
-// expandVariable returns the value of $name. It ends the task if that is empty only because this is not a real shell.
+// expandVariable returns the value of $name. It ends the task if a real shell would have another.
 func (r *runner) expandVariable(name string) string {
 	value := r.variable(name).value
-	if value == "" && slices.Contains(systemVariables, name) {
+	isComputed := slices.Contains(bashVariables, name) || strings.HasPrefix(name, "BASH")
+	if isComputed || (value == "" && slices.Contains(systemVariables, name)) {
 		r.task.refuse("this terminal has no $%s; replace it with a value", name)
 	}
 	return value
@@ -51,6 +58,11 @@ func (r *runner) expandVariable(name string) string {
 
 // set changes a variable. One that has been exported stays so.
 func (r *runner) set(name, value string, export bool) {
+	if name == "IFS" {
+		r.task.refuse("this terminal has no IFS, except in IFS= read")
+		return
+	}
+
 	r.task.session.mu.Lock()
 	defer r.task.session.mu.Unlock()
 
