@@ -52,6 +52,10 @@ func TestSameAsBash(t *testing.T) {
 		{`printf 'a\0b\n' | { read a; echo $a; }`, "ab"},
 		{`x=' -5 '; echo $((010 + 0x10 + x)) $(($u + 1)) $((2 * ($u - 1))) $((u * 2)) $(($u))`, "19 1 -2 0 0"},
 		{`printf '%4s|%-4s|%2s|%03d|%x|%d\n' é é '' 010 -1`, "  é|é  |  |008|ffffffffffffffff|0"},
+
+		{"alias e=export\ne a=1; echo $a", "1"},
+		{`(if exit 3; then :; fi); echo $?; (! exit -1); echo $?; (false; exit); echo $?`, "3\n255\n1"},
+		{`false; sh -c 'echo $?'`, "0"},
 	} {
 		if stdout, stderr := runScript(t, c.script); stdout != c.want+"\n" || stderr != "" {
 			t.Errorf("%s\nprints %q and the error %q, want %q", c.script, stdout, stderr, c.want)
@@ -94,6 +98,7 @@ func TestRefusesWhatWouldDiffer(t *testing.T) {
 		"if the line has a backslash":         {`read a <<<'a\b'; echo $a`},
 		"printf: 1_0: invalid number":         {`printf %d 1_0 >/dev/null`},
 		"printf: this terminal supports only": {`printf -v a b`, `printf %05s a`, `printf %5b a`},
+		"the result of":                       {`exit a; echo`, `unset -f a; echo`, `unalias -a; echo`, `alias; echo`},
 	} {
 		for _, script := range scripts {
 			if stdout, stderr := runScript(t, script); stdout != "" || !strings.Contains(stderr, reason) {

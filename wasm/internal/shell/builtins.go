@@ -266,11 +266,13 @@ func test(_ context.Context, p *Process) int {
 // jump implements break, continue and exit. The shell itself never ends: exit skips the rest of the command line.
 func jump(_ context.Context, p *Process) int {
 	if p.name == "exit" {
-		p.jump = p.name
-		if status, err := strconv.ParseUint(strings.Join(p.Args, " "), 10, 8); err == nil {
-			return int(status)
+		// Without a number, the status is that of the previous command.
+		status, err := strconv.Atoi(cmp.Or(strings.Join(p.Args, " "), strconv.Itoa(p.status)))
+		if err != nil {
+			return p.usage("exit [STATUS]")
 		}
-		// Without a valid number, the status is that of the previous command.
+		p.jump = p.name
+		p.status = int(uint8(status))
 		return p.status
 	}
 
@@ -300,10 +302,14 @@ func read(ctx context.Context, p *Process) int {
 }
 
 func alias(_ context.Context, p *Process) int {
+	const forms = "alias NAME=TEXT"
+	if len(p.Args) == 0 {
+		return p.usage(forms)
+	}
 	for _, arg := range p.Args {
 		name, text, ok := strings.Cut(arg, "=")
 		if !ok || name == "" {
-			return p.usage("alias NAME=TEXT")
+			return p.usage(forms)
 		}
 		p.set(aliasPrefix+name, text, false)
 	}
@@ -311,7 +317,11 @@ func alias(_ context.Context, p *Process) int {
 }
 
 func unset(_ context.Context, p *Process) int {
-	for _, name := range p.Args {
+	_, names, ok := p.options("v")
+	if !ok {
+		return p.usage(p.name + " NAME…")
+	}
+	for _, name := range names {
 		if p.name == "unalias" {
 			name = aliasPrefix + name
 		}
@@ -351,6 +361,7 @@ func sh(ctx context.Context, p *Process) int {
 	r := p.subshell()
 	// A new shell inherits only the exported variables.
 	maps.DeleteFunc(r.vars, func(_ string, v variable) bool { return !v.exported })
+	r.status = 0
 	return r.runText(ctx, p.Args[1])
 }
 

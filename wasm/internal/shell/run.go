@@ -145,6 +145,9 @@ func (r *runner) runStatement(ctx context.Context, s *syntax.Stmt) int {
 	}
 
 	status := r.runCompound(ctx, s.Cmd)
+	if r.jump == "exit" { // no enclosing if, loop, or ! changes its status
+		return r.status
+	}
 	if s.Negated {
 		return statusOf(status != 0)
 	}
@@ -296,11 +299,7 @@ func (c *capture) Write(p []byte) (n int, err error) {
 func (r *runner) runCall(ctx context.Context, c *syntax.CallExpr) int {
 	if len(c.Args) > 0 {
 		if text := r.alias(c.Args[0].Lit()); text != "" {
-			sub := r.subshell()
-			sub.assign(ctx, c.Assigns, true)
-			// An alias is not expanded again within its own text.
-			sub.aliases = append(slices.Clip(r.aliases), c.Args[0].Lit())
-			return sub.runText(ctx, text+" "+words.ShellJoin(r.expandFields(ctx, c.Args[1:])))
+			return r.runAlias(ctx, c, text)
 		}
 	}
 
@@ -323,6 +322,20 @@ func (r *runner) runCall(ctx context.Context, c *syntax.CallExpr) int {
 		r.assign(ctx, c.Assigns, true)
 	}
 	return r.runCommand(ctx, args)
+}
+
+// runAlias runs a call whose first word stands for text.
+func (r *runner) runAlias(ctx context.Context, c *syntax.CallExpr, text string) int {
+	text += " " + words.ShellJoin(r.expandFields(ctx, c.Args[1:]))
+	if len(c.Assigns) > 0 {
+		r = r.subshell()
+		r.assign(ctx, c.Assigns, true)
+	}
+
+	// An alias is not expanded again within its own text.
+	defer func(outer []string) { r.aliases = outer }(r.aliases)
+	r.aliases = append(slices.Clip(r.aliases), c.Args[0].Lit())
+	return r.runText(ctx, text)
 }
 
 // runCommand runs the program args[0].
