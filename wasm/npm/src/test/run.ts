@@ -94,16 +94,15 @@ const withinSeed = new AsyncLocalStorage<VirtualTime>();
  * Faults only crash the program itself if it runs in `cluster.process`.
  *
  * The test runs in virtual time: a simulated clock jumps to the next timer, so waiting takes no real time. To achieve
- * this, `run` replaces the global timers, Date, performance.now, and Math.random during each run, which has some
- * consequences:
+ * this, `run` replaces the global timers, Math.random, and the clocks (Date, Temporal.Now, performance.now, and others)
+ * during each run, which has some consequences:
  *
  *   - Timers never fire after `test` has ended, so you don't have to close clients. You do have to await every request,
  *     or the assertions that follow it will never run.
  *   - Virtual time doesn't wait for real I/O.
- *   - `process.uptime()` and `Intl` still use the real clock, and `node:crypto` isn't seeded.
+ *   - `os.uptime()` and the timeouts of `Atomics` still use the real clock, and `node:crypto` isn't seeded.
  *   - An aborted timer from `node:timers/promises` rejects with the signal's reason instead of an AbortError.
- *   - An endless loop that never waits for a timer or request can't be interrupted unless it polls Date.now or
- *     performance.now.
+ *   - An endless loop that never waits for a timer or request can't be interrupted unless it polls a clock.
  */
 export function run(test: Test, options: RunOptions = {}): Promise<RunResult> {
   if (withinSeed.getStore())

@@ -1,3 +1,5 @@
+import { syncBuiltinESMExports } from "node:module";
+import { performance as importedPerformance } from "node:perf_hooks";
 import type FakeTimers from "@sinonjs/fake-timers";
 import { type Clock, realSetImmediate, seededRandom } from "./clock.ts";
 import { bindTo, currentInstance } from "./process.ts";
@@ -46,12 +48,12 @@ export class VirtualTime implements Clock {
   };
 
   constructor(seed: number) {
-    this.timers = new VirtualTimers(EPOCH);
+    this.timers = new VirtualTimers(EPOCH, () => this.countReading());
     this.fake = this.timers.fake;
     this.undo.push(() => this.timers.restore());
     this.replace(Math, "random", seededRandom(seed));
-    this.replace(Date, "now", this.countingReadings(Date.now));
-    this.replace(performance, "now", this.countingReadings(performance.now.bind(performance)));
+    this.replaceMonotonicClocks();
+    this.replaceWallClocks();
     this.replace(AbortSignal, "timeout", (milliseconds: number) => {
       const controller = new AbortController();
       const reason = new DOMException("The operation was aborted due to timeout", "TimeoutError");
@@ -69,6 +71,55 @@ export class VirtualTime implements Clock {
     }
   }
 
+  /** Makes every clock that measures durations virtual, and counts its readings. */
+  private replaceMonotonicClocks(): void {
+    const elapsed = this.countingReadings<[], number>(this.fake.performance.now);
+    // The global is a fake by now, while node:perf_hooks and code that has saved it have the real object.
+    this.replace(performance, "now", elapsed);
+    this.replace(importedPerformance, "now", elapsed);
+    this.replaceGetter(importedPerformance, "timeOrigin", () => EPOCH);
+    const { hrtime } = process;
+    this.replace(process, "hrtime", this.countingReadings<[[number, number]?], number[]>(hrtime));
+    process.hrtime.bigint = this.countingReadings(hrtime.bigint);
+
+    const clock = { _uptime: process.uptime }; // for unfaked, in case the store is loaded during the seed
+    this.replace(process, "uptime", () => elapsed() / 1000);
+    Object.assign(process.uptime, { clock });
+    syncBuiltinESMExports();
+  }
+
+  /**
+   * Makes Intl and Temporal follow Date. The library's fakes of them would miss the formatters that already exist,
+   * break `instanceof`, and hide the readings.
+   */
+  private replaceWallClocks(): void {
+    const { now } = Date;
+    const { prototype } = Intl.DateTimeFormat;
+    const { formatToParts } = prototype;
+    const getFormat = Object.getOwnPropertyDescriptor(prototype, "format")?.get;
+    this.replaceGetter(prototype, "format", function (this: Intl.DateTimeFormat) {
+      const format = getFormat?.call(this);
+      return (date = now()) => format(date);
+    });
+    this.replace(
+      prototype,
+      "formatToParts",
+      function (this: Intl.DateTimeFormat, date: Date | number = now()) {
+        return formatToParts.call(this, date);
+      },
+    );
+
+    if (typeof Temporal === "undefined") return; // Node can be built without it
+    const { Now } = Temporal;
+    const instant = () => Temporal.Instant.fromEpochMilliseconds(now());
+    const zoned = (zone: Temporal.TimeZoneLike = Now.timeZoneId()) => instant().toZonedDateTimeISO(zone);
+    this.replace(Now, "instant", instant);
+    this.replace(Now, "zonedDateTimeISO", zoned);
+    this.replace(Now, "plainDateTimeISO", (zone?: Temporal.TimeZoneLike) => zoned(zone).toPlainDateTime());
+    this.replace(Now, "plainDateISO", (zone?: Temporal.TimeZoneLike) => zoned(zone).toPlainDate());
+    this.replace(Now, "plainTimeISO", (zone?: Temporal.TimeZoneLike) => zoned(zone).toPlainTime());
+  }
+
   private replace<K extends string, A extends unknown[], R>(
     object: NoInfer<Record<K, (...args: A) => R>>,
     key: K,
@@ -76,22 +127,35 @@ export class VirtualTime implements Clock {
   ): void {
     const original = object[key];
     // A spy can install the replacement again after the seed.
-    object[key] = (...args) => (this.undo.length > 0 ? replacement : original).apply(object, args);
+    const isActive = () => this.undo.length > 0;
+    function replaced(this: unknown, ...args: A): R {
+      return (isActive() ? replacement : original).apply(this ?? object, args);
+    }
+    object[key] = replaced;
     this.undo.push(() => (object[key] = original));
+  }
+
+  private replaceGetter(object: object, key: string, get: () => unknown): void {
+    const original = Object.getOwnPropertyDescriptor(object, key);
+    Object.defineProperty(object, key, { get, configurable: true });
+    this.undo.push(() =>
+      original ? Object.defineProperty(object, key, original) : Reflect.deleteProperty(object, key),
+    );
+  }
+
+  private countingReadings<A extends unknown[], R>(read: (...args: A) => R): (...args: A) => R {
+    return (...args) => {
+      this.countReading();
+      return read(...args);
+    };
   }
 
   /**
    * Makes busy waiting take time. For example, etcd3 fails at once while its circuit breaker is open, so a retry loop
    * without a pause would otherwise wait forever for Date.now to advance.
    */
-  private countingReadings(read: () => number): () => number {
-    return () => {
-      if (++this.readings > MAX_READINGS_PER_TURN) this.chargeReading();
-      return read();
-    };
-  }
-
-  private chargeReading(): void {
+  private countReading(): void {
+    if (++this.readings <= MAX_READINGS_PER_TURN) return;
     this.busyMicroseconds += this.hasAwaited ? READING_TIME_AFTER_AWAIT : READING_TIME;
     if (this.hasAwaited) void Promise.resolve().then(() => (this.hasAwaited = true));
     this.hasAwaited = false;

@@ -45,7 +45,8 @@ export class VirtualTimers {
   private readonly realScheduler = { wait: promises.scheduler.wait, yield: promises.scheduler.yield };
   private isRestored = false;
 
-  constructor(now: number) {
+  /** `onReading` is called whenever Date is about to read the clock. */
+  constructor(now: number, onReading: () => void) {
     if (typeof setImmediate === "undefined") {
       throw new Error(
         "castaway/test: run needs Node's timers, which jsdom hides: begin the file with /** @jest-environment node */",
@@ -65,7 +66,11 @@ export class VirtualTimers {
     this.setTimeout = functions.setTimeout;
     this.clearTimeout = functions.clearTimeout;
     for (const [set, clear] of TIMERS) adaptTimers(functions, set, clear);
-    this.virtualDate = dateWith(() => (this.isRestored ? this.realDate.now() : this.fake.now));
+    this.virtualDate = dateWith(() => {
+      if (this.isRestored) return this.realDate.now();
+      onReading();
+      return this.fake.now;
+    });
     globalThis.Date = this.virtualDate;
     virtualPromises = Object.fromEntries(TIMERS.map(([name]) => [name, promises[name]]));
     // The library's own promisified timers would bypass adaptTimers.

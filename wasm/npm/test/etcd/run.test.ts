@@ -3,6 +3,7 @@ import { AsyncLocalStorage, AsyncResource } from "node:async_hooks";
 import { execFile } from "node:child_process";
 import { lookup } from "node:dns";
 import { createRequire } from "node:module";
+import { performance as importedPerformance } from "node:perf_hooks";
 import { scheduler, setTimeout as sleep } from "node:timers/promises";
 import { promisify } from "node:util";
 import { Etcd3, EtcdLeaseInvalidError, EtcdLockFailedError } from "etcd3";
@@ -22,6 +23,8 @@ const globals = () => [
     performance.now,
     process.hrtime,
   ],
+  ...[process.hrtime.bigint, process.uptime, importedPerformance.now, importedPerformance.timeOrigin],
+  ...[Temporal.Now, Intl.DateTimeFormat.prototype].map(Object.getOwnPropertyDescriptors),
   ...[Math.random, AbortSignal.timeout, ...process.listeners("unhandledRejection")],
   ...process.listeners("uncaughtException"),
 ];
@@ -372,6 +375,54 @@ test("timers and dates behave as in Node", async () => {
     await new Etcd3(cluster.options()).get("a");
     await sleep(10);
     expect(calls).toEqual([[true, "context", "argument"]]);
+  }, once);
+});
+
+// Programs often create their formatters when they are loaded, which is before run.
+const timeOfDay = new Intl.DateTimeFormat("en-GB", {
+  timeZone: "UTC",
+  minute: "2-digit",
+  second: "2-digit",
+  fractionalSecondDigits: 3,
+});
+const parseTimeOfDay = (text: string) => Date.parse(`2000-01-01T00:${text}Z`);
+const inUTC = (time: Temporal.PlainDateTime) => time.toZonedDateTime("UTC").epochMilliseconds;
+const EPOCH = Date.UTC(2000, 0, 1);
+
+test.for<[string, () => number]>([
+  ["new Date", () => Date.parse(new Date().toISOString())],
+  ["Temporal.Now.instant", () => Temporal.Now.instant().epochMilliseconds],
+  ["Temporal.Now.zonedDateTimeISO", () => Temporal.Now.zonedDateTimeISO().epochMilliseconds],
+  ["Temporal.Now.plainDateTimeISO", () => inUTC(Temporal.Now.plainDateTimeISO("+02:00")) - 7_200_000],
+  [
+    "Temporal.Now.plainDateISO and plainTimeISO",
+    () => inUTC(Temporal.Now.plainDateISO("UTC").toPlainDateTime(Temporal.Now.plainTimeISO("UTC"))),
+  ],
+  ["format", () => parseTimeOfDay(timeOfDay.format())],
+  ["formatToParts", () => parseTimeOfDay(timeOfDay.formatToParts().reduce((s, part) => s + part.value, ""))],
+  ["performance", () => performance.timeOrigin + performance.now()],
+  ["node:perf_hooks", () => importedPerformance.timeOrigin + importedPerformance.now()],
+  ["process.hrtime", () => EPOCH + process.hrtime().reduce((seconds, nanos) => seconds * 1000 + nanos / 1e6)],
+  ["process.hrtime.bigint", () => EPOCH + Number(process.hrtime.bigint()) / 1e6],
+  ["process.uptime", () => EPOCH + Math.round(process.uptime() * 1000)],
+])("%s agrees with Date.now, and a busy wait on it ends", async ([, now]) => {
+  await run(async (cluster) => {
+    await new Etcd3(cluster.options()).get("a");
+    await sleep(90_000);
+    expect(now()).toBe(Date.now());
+
+    const end = now() + 5;
+    for (let readings = 0; readings < 20_000 && now() < end;) readings++;
+    expect(Date.now()).toBe(end);
+  }, once);
+});
+
+test("a formatter still formats the time that it is given", async () => {
+  await run(async (cluster) => {
+    await new Etcd3(cluster.options()).get("a");
+    expect([0, 1500].map(timeOfDay.format)).toEqual(["00:00.000", "00:01.500"]);
+    expect(timeOfDay.formatToParts(60_000)[0]?.value).toBe("01");
+    expect(new Intl.DateTimeFormat()).toBeInstanceOf(Intl.DateTimeFormat);
   }, once);
 });
 
