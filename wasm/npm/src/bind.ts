@@ -10,3 +10,13 @@ export function bindMethods(object: object): void {
     Object.defineProperty(object, name, { ...member, ...bound });
   }
 }
+
+/**
+ * Makes `await using` call `dispose` on an object. In a browser without Symbol.asyncDispose, it uses the symbol that
+ * bundlers fall back on when they translate that syntax.
+ */
+export function bindDispose(object: object, dispose: () => Promise<unknown>): void {
+  const key = Symbol.asyncDispose ?? Symbol.for("Symbol.asyncDispose");
+  const value = async () => void (await dispose());
+  Object.defineProperty(object, key, { value, configurable: true, writable: true });
+}

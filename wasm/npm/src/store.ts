@@ -1,4 +1,5 @@
-import { bindMethods } from "./bind.ts";
+/// <reference lib="esnext.disposable" preserve="true" />
+import { bindDispose, bindMethods } from "./bind.ts";
 import { Client } from "./client.ts";
 import type { Connect } from "./connection.ts";
 import { asBytes, asString, type Decoding, decodeError, decodeKeyValue, Reader } from "./decode.ts";
@@ -66,6 +67,8 @@ export interface Persistence {
  * await store.close();
  */
 export class Store<T extends Data = string> {
+  /** Calls `close`, for `await using`. */
+  declare [Symbol.asyncDispose]: () => Promise<void>;
   readonly #client: Client;
   readonly #decode: Decoding<T>;
   /** The same for all objects in this process that share a store. */
@@ -80,6 +83,7 @@ export class Store<T extends Data = string> {
     this.#client = client;
     this.#decode = decode;
     bindMethods(this);
+    bindDispose(this, () => this.close());
   }
 
   /** @internal */

@@ -1,4 +1,5 @@
-import { bindMethods } from "./bind.ts";
+/// <reference lib="esnext.disposable" preserve="true" />
+import { bindDispose, bindMethods } from "./bind.ts";
 import { type Client, type Subscription, throwIfAborted } from "./client.ts";
 import { type Decoding, decodeError, decodeKeyValue, isWatchResponse, Reader } from "./decode.ts";
 import { checkFields, checkInteger, copySpan, encode, toSpan } from "./encode.ts";
@@ -15,6 +16,8 @@ import type { Data, Keys, WatchEvent, WatchOptions } from "./types.ts";
  * events, it yields the rest too. To resume, watch from `modRevision + 1` of the last event marked `endsRevision`.
  */
 export class Watch<T extends Data = string> implements AsyncIterableIterator<WatchEvent<T>> {
+  /** Calls `return`, for `await using`. */
+  declare [Symbol.asyncDispose]: () => Promise<void>;
   readonly #subscription: Subscription;
   readonly #decode: Decoding<T>;
   readonly #signal: AbortSignal | undefined;
@@ -44,6 +47,7 @@ export class Watch<T extends Data = string> implements AsyncIterableIterator<Wat
     });
     this.#signal?.addEventListener("abort", this.#abort);
     bindMethods(this);
+    bindDispose(this, () => this.return());
   }
 
   [Symbol.asyncIterator](): this {

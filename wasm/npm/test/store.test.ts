@@ -502,6 +502,21 @@ test("results survive JSON, and everything works behind a deep proxy like Vue's"
   expect(results.slice(1).map((event) => "lease" in event && event.lease)).toEqual([lease.id, false]);
 });
 
+test("await using ends a watch and closes a store", async () => {
+  const db = await open();
+  const watch = db.watch("k");
+  {
+    await using _ = watch;
+  }
+  await db.put("k", "v");
+  expect((await watch.next()).done).toBe(true);
+  {
+    await using _ = db;
+    await using _again = db.bytes;
+  }
+  await expect(db.get("k")).rejects.toThrow(castaway.UnavailableError);
+});
+
 test("invalid arguments change nothing", async () => {
   // biome-ignore lint/suspicious/noExplicitAny: as in JavaScript
   const db: any = await open();

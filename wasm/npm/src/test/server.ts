@@ -1,3 +1,4 @@
+/// <reference lib="esnext.disposable" preserve="true" />
 import { once } from "node:events";
 import { type AddressInfo, createServer, type Server as Listener, type Socket } from "node:net";
 import { Channel } from "./channel.ts";
@@ -122,6 +123,11 @@ export class Server {
     await Promise.all(
       this.listeners.splice(0).map((listener) => new Promise((resolve) => listener.close(resolve))),
     );
+  }
+
+  /** Calls `close`, for `await using`. */
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
   }
 }
 

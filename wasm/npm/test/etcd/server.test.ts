@@ -20,6 +20,16 @@ function connect(options: IOptions): Etcd3 {
   return client;
 }
 
+test.for([startNode, startCluster])("await using closes the server of %o", async (start) => {
+  let url = "";
+  {
+    await using server = await start({ port: 0 });
+    url = `${server.endpoints[0]}/version`;
+    expect((await fetch(url)).ok).toBe(true);
+  }
+  await expect(fetch(url)).rejects.toThrow("fetch failed");
+});
+
 describe("a node", () => {
   test("serves keys, transactions, watches and locks", async () => {
     const etcd = connect((await closing(startNode())).options());

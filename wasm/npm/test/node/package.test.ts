@@ -78,6 +78,30 @@ test("CommonJS can require it, and no global changes", () => {
   expect(project.run("node", "-e", script)).toBe("0\n");
 });
 
+test("await using compiles without its lib, and unlocks the directory", () => {
+  project.write(
+    "using.mts",
+    `import { open } from "castaway";
+    for (const quota of [1 << 20, 2 << 20]) {
+      await using db = await open("using", { quota });
+      await using watch = db.watch("k");
+      console.log((await db.status()).quota);
+    }`,
+  );
+  const tsc = path.join(repository, "wasm/npm/node_modules/.bin/tsc");
+  project.run(tsc, "--strict", "--module", "nodenext", "--target", "es2022", "using.mts");
+  for (const file of ["using.mts", "using.mjs"]) expect(project.run("node", file)).toBe("1048576\n2097152\n");
+});
+
+test("without Symbol.asyncDispose, a store has the method that bundlers look for", () => {
+  const script = `const { asyncDispose, ...others } = Object.getOwnPropertyDescriptors(Symbol);
+    globalThis.Symbol = Object.defineProperties(Symbol.bind(), others);
+    const db = await open();
+    await db[Symbol.for("Symbol.asyncDispose")]();
+    await db.get("k").catch((error) => console.log(error.name));`;
+  expect(project.evaluate(script)).toBe("UnavailableError\n");
+});
+
 test("import and require give the same classes", () => {
   const script = `import("castaway").then(({ StoreError }) => console.log(StoreError === require("castaway").StoreError))`;
   expect(project.run("node", "-e", script)).toBe("true\n");
