@@ -21,10 +21,10 @@ import (
 )
 
 // fillRange writes keys with the prefix k/ in one transaction.
-func fillRange(t *testing.T, cluster *etcdtest.Cluster, keys int, value string) {
+func fillRange(t *testing.T, cluster *etcdtest.Cluster, keys int) {
 	var puts []clientv3.Op
 	for i := range keys {
-		puts = append(puts, clientv3.OpPut(fmt.Sprintf("k/%03d", i), value))
+		puts = append(puts, clientv3.OpPut(fmt.Sprintf("k/%03d", i), "v"))
 	}
 	if _, err := cluster.ReliableClient().Txn(t.Context()).Then(puts...).Commit(); err != nil {
 		t.Fatal(err)
@@ -51,7 +51,7 @@ func streamSizes(ctx context.Context, client *clientv3.Client, options ...client
 // listsUntil reads 35 keys again and again, until it is satisfied with an attempt.
 func listsUntil(isSatisfied func(sizes []int, err error) bool) test {
 	return func(t *testing.T, cluster *etcdtest.Cluster) {
-		fillRange(t, cluster, 35, "v")
+		fillRange(t, cluster, 35)
 		for client := cluster.Client(); ; time.Sleep(time.Second) {
 			if sizes, err := streamSizes(t.Context(), client); isSatisfied(sizes, err) {
 				if fmt.Sprint(sizes) != "[10 20 5]" {
@@ -65,7 +65,7 @@ func listsUntil(isSatisfied func(sizes []int, err error) bool) test {
 
 // streamsInProcess fails if an incarnation gets anything from a stream after its crash.
 func streamsInProcess(t *testing.T, cluster *etcdtest.Cluster) {
-	fillRange(t, cluster, 35, "v")
+	fillRange(t, cluster, 35)
 	outside := cluster.Client()
 	var newest atomic.Int64
 	cluster.Process(func(client *clientv3.Client) {
@@ -121,7 +121,7 @@ func init() {
 	subjects["stream-of-one-message"] = subject{
 		aims: true, want: []string{"Not tested because the response fit in one message.*\n.*compaction at get.*\n.*broken-stream at get"},
 		test: func(t *testing.T, cluster *etcdtest.Cluster) {
-			fillRange(t, cluster, 10, "v")
+			fillRange(t, cluster, 10)
 			_, _ = streamSizes(t.Context(), cluster.Client())
 		},
 	}
@@ -129,13 +129,13 @@ func init() {
 		fails: true, want: []string{`c1: get --prefix k/ → k/000 = v.* \(of 35 keys\) \[read at revision 2\] \(getstream_test.go:`},
 		test: func(t *testing.T, cluster *etcdtest.Cluster) {
 			cluster.EndFaults()
-			fillRange(t, cluster, 35, "v")
+			fillRange(t, cluster, 35)
 			_, _ = streamSizes(t.Context(), cluster.Client())
 			t.Error("show the steps")
 		},
 	}
 	subjects["stream-abandoned"] = subject{aims: true, test: func(t *testing.T, cluster *etcdtest.Cluster) {
-		fillRange(t, cluster, 100, "v")
+		fillRange(t, cluster, 100)
 		ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 		t.Cleanup(cancel)
 		if stream, err := cluster.Client().GetStream(ctx, "k/", clientv3.WithPrefix()); err == nil {
@@ -147,7 +147,7 @@ func init() {
 // Run and Explore refuse the same options as etcd, and put the header only in the last message.
 func TestGetStreamIsServedAsByEtcd(t *testing.T) {
 	test := func(t *testing.T, cluster *etcdtest.Cluster) {
-		fillRange(t, cluster, 35, "v")
+		fillRange(t, cluster, 35)
 		client := cluster.ReliableClient()
 		for _, option := range []clientv3.OpOption{clientv3.WithSort(clientv3.SortByKey, clientv3.SortDescend), clientv3.WithMinModRev(1)} {
 			if _, err := streamSizes(t.Context(), client, option); status.Code(err) != codes.Unimplemented {

@@ -16,7 +16,8 @@ func TestEveryViolationIsAFinding(t *testing.T) {
 		var o Outcome
 		o.setResult(check.Judge(&check.Facts{
 			Result: linearize.Violation, Store: passed, Commands: passed,
-			Guarantees: []linearize.Property{{Name: name, Result: linearize.Violated, Reason: "it is so"}}}))
+			Guarantees: []linearize.Property{{Name: name, Result: linearize.Violated, Reason: "it is so"}},
+		}))
 		if o.Property == "" || strings.Contains(o.Property, " ") || o.Detail != "it is so" {
 			t.Errorf("%s is violated, but the outcome is %+v", name, o)
 		}

@@ -211,9 +211,11 @@ func TestAllCommandsAreValid(t *testing.T) {
 				t.Fatal(err)
 			}
 
-			g := generator{Rand: rand.New(rand.NewPCG(1, 2)), maxTTL: maxTTL,
+			g := generator{
+				Rand: rand.New(rand.NewPCG(1, 2)), maxTTL: maxTTL,
 				Clients: []string{"c1"}, Watchers: []string{"c1"}, SpareMembers: []string{"S1"}, HasTokens: true,
-				Leases: []simserver.Lease{{Client: "c1", TTL: time.Second}}}
+				Leases: []simserver.Lease{{Client: "c1", TTL: time.Second}},
+			}
 			for id := range members {
 				g.members = append(g.members, raft.Name(raft.ID(id+1)))
 			}

@@ -333,11 +333,13 @@ func (p *naiveModel) randomHistory(r *rand.Rand, n int, corrupt bool) []history.
 	unreliable := r.IntN(4) == 0
 	for i := range n {
 		moment := int64(10 * (i + 3))
-		e := history.Entry{Line: i + 1, Name: []string{"a", "b", "c"}[r.IntN(3)],
+		e := history.Entry{
+			Line: i + 1, Name: []string{"a", "b", "c"}[r.IntN(3)],
 			Client:  i,
 			Call:    moment - int64(r.IntN(16)),
 			Return:  moment + int64(r.IntN(16)),
-			Outcome: linearize.Completed}
+			Outcome: linearize.Completed,
+		}
 		e.F, e.Value = p.random(r)
 		next, response, ok := p.apply(state, &e)
 		responses[e.F] = append(responses[e.F], response)

@@ -14,10 +14,10 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/workload"
 )
 
-// findWorkload returns the first client workload of type W in sc that satisfies predicate, or nil if none does.
-func (sc *Scenario) findWorkload[W any](predicate func(*W) bool) *W {
-	for i := range sc.config.Clients {
-		if w, ok := any(sc.config.Clients[i].Workload).(*W); ok && predicate(w) {
+// findWorkload returns the first client workload of type W that satisfies predicate, or nil if none does.
+func (s *Scenario) findWorkload[W any](predicate func(*W) bool) *W {
+	for i := range s.config.Clients {
+		if w, ok := any(s.config.Clients[i].Workload).(*W); ok && predicate(w) {
 			return w
 		}
 	}

@@ -129,7 +129,7 @@ func (x *machineReplay) checkReads(s *mvcc.Store, versions []mvcc.Change) {
 	if len(versions) == 0 {
 		return
 	}
-	key := x.auditor.pick(versions...).Key
+	key := x.pick(versions...).Key
 	prefix := key[:x.choose(len(key)+1)]
 	n = 1 + x.choose(4)
 	var history []kv.KeyValue
@@ -190,7 +190,7 @@ func (x *machineReplay) checkOperatorTools(versions []mvcc.Change) {
 	s := x.machine.Store().Clone()
 	pairs := x.read(kv.Prefix(""))
 	if len(versions) > 0 && x.oneIn(2) {
-		key := x.auditor.pick(versions...).Key
+		key := x.pick(versions...).Key
 		pair := x.read(kv.Span{Key: key})
 		hasValue := len(pair) > 0 && pair[0].Value != ""
 		x.equal("that a value can be corrupted", s.Corrupt(key), hasValue)
@@ -264,7 +264,7 @@ func describe(m *machine.Machine) string {
 func (x *machineReplay) checkDamagedHistory(versions []mvcc.Change, compacted kv.Revision) {
 	versions = slices.Clone(versions)
 	i := x.choose(len(versions))
-	delta := x.auditor.pick[kv.Revision](-1, 1)
+	delta := x.pick[kv.Revision](-1, 1)
 	c := &versions[i]
 	switch x.choose(7) {
 	case 0:

@@ -107,7 +107,7 @@ func (m *member) create(c *client) {
 	now := m.revision()
 	compacted := m.machine.Store().Compacted()
 	// A start of 0 means the next revision. The others lie around the current, the compacted or a random one.
-	r.Start = m.auditor.pick(0, 0, now-1, now-1, compacted-1, kv.Revision(m.choose(int(now))))
+	r.Start = m.pick(0, 0, now-1, now-1, compacted-1, kv.Revision(m.choose(int(now))))
 	if r.Start != 0 {
 		r.Start += kv.Revision(m.choose(4))
 	}

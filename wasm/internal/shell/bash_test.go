@@ -10,10 +10,12 @@ import (
 func runScript(t *testing.T, script string) (stdout, stderr string) {
 	synctest.Test(t, func(*testing.T) {
 		s := NewSession(Config{Emit: func(e Event) {
-			if e.Kind == Stdout {
+			switch e.Kind {
+			case Stdout:
 				stdout += e.Text + "\n"
-			} else if e.Kind == Stderr {
+			case Stderr:
 				stderr += e.Text + "\n"
+			default:
 			}
 		}})
 		defer s.Close()
