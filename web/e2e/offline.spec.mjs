@@ -54,6 +54,23 @@ async function openUpdated(page, url) {
   }).toPass();
 }
 
+/**
+ * Closes the site's only tab, and waits until the newest service worker has taken over. A tab that opened any sooner
+ * could keep the previous worker in charge. It could also hang, because Chromium stops a worker that has a debugger
+ * attached even if a navigation is about to use it.
+ */
+async function closeAndActivate(page) {
+  const worker = page.context().serviceWorkers().at(-1);
+  await page.close();
+  await expect.poll(() => worker.evaluate(() => globalThis.serviceWorker.state)).toBe("activated");
+}
+
+/** Returns the names of the caches that hold a version of the site. */
+async function versionCaches(page) {
+  const names = await page.evaluate(() => caches.keys());
+  return names.filter((name) => name.startsWith("castaway "));
+}
+
 const bugFigure = (page) => page.locator(".shown .f-scene .f-member").first();
 
 test("the lab works offline, and so do the pages of bugs, lessons, and questions", async ({
@@ -96,7 +113,7 @@ test("only visited guides are cached, and they outlive an update", async ({ page
   publishUpdate(host.folder);
   await openUpdated(page, `${host.url}bugs/vote-not-persisted.html`);
   await expectCached(page, /lab-NEW.*\.js/);
-  await page.close();
+  await closeAndActivate(page);
   host.stop();
 
   const tab = await context.newPage();
@@ -152,13 +169,9 @@ test("the Terminal works offline if it was first used just after an update", asy
   await page.reload();
   await expect(keys(page)).toHaveAccessibleName(/a: 1/);
 
+  await closeAndActivate(page);
   const tab = await context.newPage();
-  await page.close();
-  await expect(async () => {
-    await tab.goto("about:blank");
-    await tab.goto(`${host.url}terminal.html`);
-    const names = await tab.evaluate(() => caches.keys());
-    expect(names.filter((name) => name.startsWith("castaway "))).toEqual([`castaway ${host.url} next`]);
-  }).toPass();
+  await tab.goto(`${host.url}terminal.html`);
+  expect(await versionCaches(tab)).toEqual([`castaway ${host.url} next`]);
   await expect(keys(tab)).toHaveAccessibleName(/a: 1/);
 });
