@@ -54,6 +54,9 @@ async function openUpdated(page, url) {
   }).toPass();
 }
 
+const expectState = (worker, state) =>
+  expect.poll(() => worker.evaluate(() => globalThis.serviceWorker.state)).toBe(state);
+
 /**
  * Closes the site's only tab, and waits until the newest service worker has taken over. A tab that opened any sooner
  * could keep the previous worker in charge. It could also hang, because Chromium stops a worker that has a debugger
@@ -62,7 +65,7 @@ async function openUpdated(page, url) {
 async function closeAndActivate(page) {
   const worker = page.context().serviceWorkers().at(-1);
   await page.close();
-  await expect.poll(() => worker.evaluate(() => globalThis.serviceWorker.state)).toBe("activated");
+  await expectState(worker, "activated");
 }
 
 /** Returns the names of the caches that hold a version of the site. */
@@ -175,3 +178,47 @@ test("the Terminal works offline if it was first used just after an update", asy
   expect(await versionCaches(tab)).toEqual([`castaway ${host.url} next`]);
   await expect(keys(tab)).toHaveAccessibleName(/a: 1/);
 });
+
+for (const moment of ["during", "after"]) {
+  test(`a rollback applies offline if the last tab closes ${moment} its download`, async ({
+    page,
+    context,
+    host,
+  }) => {
+    await page.goto(`${host.url}docs/`);
+    await expectCached(page, /docs\/$/);
+    const original = await versionCaches(page);
+
+    // The open tab keeps the update waiting, so both versions are cached.
+    publishUpdate(host.folder);
+    await openUpdated(page, `${host.url}learn.html`);
+    await expectCached(page, /lab-NEW.*\.js/);
+    const withdrawn = context.serviceWorkers().at(-1);
+    await expectState(withdrawn, "installed");
+
+    const held = [];
+    host.send = (response, body) =>
+      response.req.url.endsWith("/lab.html") ? held.push(() => response.end(body)) : response.end(body);
+    cpSync(dist, host.folder, { recursive: true });
+    await page.evaluate(async () => void (await navigator.serviceWorker.ready).update());
+    await expect.poll(() => held.length).toBe(1);
+    const restored = context.serviceWorkers().at(-1);
+
+    if (moment === "during") {
+      await page.close();
+      await expectState(withdrawn, "activated");
+      held[0]();
+    } else {
+      held[0]();
+      await expectState(restored, "installed");
+      await page.close();
+    }
+    await expectState(restored, "activated");
+    host.stop();
+
+    const tab = await context.newPage();
+    await tab.goto(`${host.url}learn.html`);
+    expect(await tab.locator("script[src]").getAttribute("src")).not.toContain("-NEW");
+    expect(await versionCaches(tab)).toEqual(original);
+  });
+}

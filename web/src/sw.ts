@@ -75,13 +75,15 @@ const versionCaches = async () => (await caches.keys()).filter((name) => name.st
 
 /** Downloads this version of the site. A file of onDemand is included only if the visitor has used it before. */
 async function precache(): Promise<void> {
-  const cached = await Promise.all(
-    (await versionCaches()).map(async (name) => (await caches.open(name)).keys()),
-  );
+  const names = await versionCaches();
+  const cached = await Promise.all(names.map(async (name) => (await caches.open(name)).keys()));
   const used = new Set(cached.flat().map((request) => withoutHash(request.url)));
   const wanted = files.filter((file) => !onDemand.includes(file) || used.has(withoutHash(root + file)));
   const freshPages = pages.map((name) => new Request(cacheKey(root + name), { cache: "no-cache" }));
 
+  // Caches are ordered by creation, and the version installed last must have the newest one. After a rollback, this
+  // version might still have a cache that is older than the withdrawn version's.
+  if (names.at(-1) !== versionCache) await caches.delete(versionCache);
   const cache = await caches.open(versionCache);
   await cache.addAll([...freshPages, ...wanted.map((file) => root + file)]);
 }
