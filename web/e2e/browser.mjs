@@ -1,12 +1,17 @@
 // Starts the processes that browser tests need: the castaway binary and the system's Chromium.
-import { spawn } from "node:child_process";
+import { execFileSync, spawn } from "node:child_process";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { chromium } from "@playwright/test";
 import { instrument } from "./instrument.mjs";
+import { stepTimeout } from "./timeout.ts";
 
 export const root = fileURLToPath(new URL("../../", import.meta.url));
 export const binary = process.env.CASTAWAY ?? join(root, "bin", "castaway");
+
+/** Runs the castaway binary, and returns its output. */
+export const runCastaway = (args, input) =>
+  execFileSync(binary, args, { input, encoding: "utf8", stdio: "pipe", timeout: stepTimeout });
 
 /**
  * The first two features load hidden omnibox pages in every window, which takes as long as loading ours.
@@ -77,11 +82,14 @@ function serve([program, command, ...args], pattern) {
     const server = spawn(program, [command, "--port", "0", "--no-open", ...args], {
       stdio: ["ignore", "pipe", "pipe"],
     });
+    const timer = setTimeout(() => server.kill(), stepTimeout).unref();
     let output = "";
     const onOutput = (data) => {
       output += data;
       const found = pattern.exec(output);
-      if (found) resolve({ found, stop: () => server.kill() });
+      if (!found) return;
+      clearTimeout(timer);
+      resolve({ found, stop: () => server.kill() });
     };
     server.stdout.on("data", onOutput);
     server.stderr.on("data", onOutput);

@@ -1,7 +1,6 @@
 // Homework from the lecturer's link to the grade. The page and `castaway grade` must agree.
-import { execFileSync } from "node:child_process";
 import { mkdirSync, writeFileSync } from "node:fs";
-import { binary } from "./browser.mjs";
+import { runCastaway } from "./browser.mjs";
 import { audit, expect, screenshot, test } from "./fixtures.mjs";
 import { makeMove } from "./level.mjs";
 
@@ -19,7 +18,7 @@ hint 'Click on it.'
 goal 'Violate a property.' is violated
 `;
 
-const castaway = (...args) => execFileSync(binary, args, { encoding: "utf8" });
+const castaway = (...args) => runCastaway(args);
 
 /** Writes a file into the test's output directory, and returns its path. */
 function write(name, text) {

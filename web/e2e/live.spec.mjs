@@ -2,6 +2,7 @@
 
 import { serveCluster } from "./browser.mjs";
 import { expect, screenshot, test } from "./fixtures.mjs";
+import { stepTimeout } from "./timeout.ts";
 
 /** Writes a key through a member's JSON gateway, as a program without a library for etcd does. */
 async function put(member, key, value) {
@@ -9,6 +10,7 @@ async function put(member, key, value) {
   const response = await fetch(`${member}/v3/kv/put`, {
     method: "POST",
     body: JSON.stringify({ key: k, value: v }),
+    signal: AbortSignal.timeout(stepTimeout),
   });
   expect(response.status, await response.text()).toBe(200);
 }

@@ -1,12 +1,11 @@
 // The page for tables of logs.
-import { execFileSync } from "node:child_process";
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { binary, root } from "./browser.mjs";
+import { root, runCastaway } from "./browser.mjs";
 import { audit, expect, hold, main, screenshot, test } from "./fixtures.mjs";
 import { serveStatic } from "./static.mjs";
 
-const castaway = (...args) => execFileSync(binary, args, { encoding: "utf8", stdio: "pipe" });
+const castaway = (...args) => runCastaway(args);
 const button = (page, name) => page.getByRole("button", { name, exact: typeof name === "string" });
 const claims = (page) => page.locator(".claim");
 const explanation = (page) => page.locator(".explanation");

@@ -1,9 +1,8 @@
 // The lab's experiments, and the slider of lesson 4.
-import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { binary, root } from "./browser.mjs";
-import { audit, expect, screenshot, test } from "./fixtures.mjs";
+import { root, runCastaway } from "./browser.mjs";
+import { audit, expect, repeatUntil, screenshot, test } from "./fixtures.mjs";
 import { expectCleanLayout, findFigureProblems } from "./layout.mjs";
 
 const button = (page, name) => page.getByRole("button", { name, exact: true });
@@ -12,8 +11,7 @@ const plot = (page) => page.getByRole("application");
 const editor = (page) => page.getByRole("textbox", { name: "Scenario" });
 
 const timeouts = join(root, "examples", "timeouts.scenario");
-const inTerminal = (...flags) =>
-  execFileSync(binary, ["run", timeouts, "--seeds", "20", ...flags], { encoding: "utf8", stdio: "pipe" });
+const inTerminal = (...flags) => runCastaway(["run", timeouts, "--seeds", "20", ...flags]);
 
 async function download(page, name) {
   const [file] = await Promise.all([page.waitForEvent("download"), button(page, name).click()]);
@@ -151,7 +149,10 @@ test("lesson 4 ends with a slider, and loads the plot only then", async ({ page,
   expect(requests.join()).not.toContain("dot-plot");
 
   await site.key("P");
-  while ((await page.locator(".story-rule.kept").count()) === 0) await site.key("PageDown");
+  await repeatUntil(
+    () => page.locator(".story-rule.kept").count(),
+    () => site.key("PageDown"),
+  );
   await site.key("P");
   await expect(page.getByRole("slider")).toBeVisible();
   expect(requests.join()).toContain("dot-plot");

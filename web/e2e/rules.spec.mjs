@@ -1,12 +1,11 @@
 // Write Figure 2, with the real fuzzer.
-import { execFileSync } from "node:child_process";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { binary, root } from "./browser.mjs";
+import { root, runCastaway } from "./browser.mjs";
 import { audit, expect, main, screenshot, test } from "./fixtures.mjs";
 import { expectFitsWidth, findFigureProblems } from "./layout.mjs";
 
-const castaway = (...args) => execFileSync(binary, args, { encoding: "utf8" });
+const castaway = (...args) => runCastaway(args);
 const button = (page, name) => page.getByRole("button", { name, exact: true });
 const mark = (page, name) => page.locator(".w-sheet").getByRole("img", { name, exact: true });
 

@@ -1,12 +1,11 @@
 // How runs get into and out of the lab: the editor, files, links, reloads, embeds, and hostile input.
-import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { binary, root, servePlayground } from "./browser.mjs";
+import { root, runCastaway, servePlayground } from "./browser.mjs";
 import { audit, expect, interceptEngine, test } from "./fixtures.mjs";
 
 const faultFree = "castaway 1\nmembers 3\nseed 5\nrun 10s\n";
-const castaway = (input, ...args) => execFileSync(binary, [...args, "-"], { input, encoding: "utf8" });
+const castaway = (input, ...args) => runCastaway([...args, "-"], input);
 
 /** Opens a file through the file picker. */
 async function openFile(p, content) {

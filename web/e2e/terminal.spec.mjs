@@ -1,8 +1,7 @@
 // The Terminal page, with the real interpreter and the real node on the browser's storage.
-import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { binary, root } from "./browser.mjs";
+import { root, runCastaway } from "./browser.mjs";
 import { audit, expect, main, screenshot, test } from "./fixtures.mjs";
 import { expectFitsWidth } from "./layout.mjs";
 import { serveStatic } from "./static.mjs";
@@ -97,7 +96,7 @@ test("a downloaded store loads elsewhere, and replaces data only with permission
   await expect(output(page)).toContainText("use Download and Load");
   const [file] = await Promise.all([page.waitForEvent("download"), button(page, "Download").click()]);
   const snapshot = readFileSync(await file.path());
-  execFileSync(binary, ["restore", await file.path(), "--data-dir", test.info().outputPath("restored")]);
+  runCastaway(["restore", await file.path(), "--data-dir", test.info().outputPath("restored")]);
   const figure = "Keys by revision. color: red at revision 2, blue at revision 3";
 
   await open(other.page);

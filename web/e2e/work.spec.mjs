@@ -1,7 +1,6 @@
 // A visitor's work stays until they discard it, whatever they do in another tab.
-import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
-import { binary } from "./browser.mjs";
+import { runCastaway } from "./browser.mjs";
 import { audit, expect, main, screenshot, test } from "./fixtures.mjs";
 import { expectFitsWidth } from "./layout.mjs";
 import { makeMove } from "./level.mjs";
@@ -207,7 +206,7 @@ test.describe("the lab", () => {
 
   test("homework continues from its link after other runs", async ({ p, context }) => {
     const task = "castaway 1\nmembers 3\nat 0s timeout S1\nrun 1s\ngoal 'Crash S2.' member-crashed at S2\n";
-    const link = `lab.html${execFileSync(binary, ["link", "-"], { input: task, encoding: "utf8" }).trim()}`;
+    const link = `lab.html${runCastaway(["link", "-"], task).trim()}`;
     await p.open(link);
     await p.move("S2", "Crash");
     await p.startOver();
