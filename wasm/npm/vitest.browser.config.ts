@@ -1,11 +1,13 @@
 import { defineConfig } from "vitest/config";
+import { stepTimeout } from "./test/browser/timeout.ts";
 
-// The timeouts only end a test that hangs.
+// These tests are short, so limiting each of them to one step limits every kind of wait.
 export default defineConfig({
   test: {
     include: ["test/{browser,tour}/*.test.ts"],
     globalSetup: "test/browser/setup.ts",
-    testTimeout: 600_000,
-    hookTimeout: 600_000,
+    testTimeout: stepTimeout,
+    hookTimeout: stepTimeout,
+    expect: { poll: { timeout: stepTimeout } },
   },
 });

@@ -148,7 +148,7 @@ function compressedSize(project: Project, prefix: string): number {
 async function main(rounds: number): Promise<void> {
   const project = new Project(new URL("app", import.meta.url), [SQLITE]);
   await project.build();
-  const [site, browser] = [await project.preview(), await launch()];
+  const [site, browser] = [await project.preview(), await launch({ protocolTimeout: 24 * 3_600_000 })];
   try {
     const meter = new CpuMeter(await browser.target().createCDPSession());
     const samples: Sample[] = [];

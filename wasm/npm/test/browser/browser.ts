@@ -1,6 +1,7 @@
 // Drives the system's Chromium, or Firefox if the variable FIREFOX has its path.
 import puppeteer, { type Browser, type BrowserContext, type LaunchOptions, type Page } from "puppeteer-core";
 import type * as entry from "../../src/browser/index.ts";
+import { stepTimeout } from "./timeout.ts";
 
 declare global {
   // What the tests keep in a page.
@@ -24,7 +25,7 @@ export const chromiumPath = process.env.CHROMIUM ?? "/usr/bin/chromium";
 export const INSECURE_HOST = "insecure.test";
 
 export function launch(options: LaunchOptions = {}): Promise<Browser> {
-  const common = { timeout: 0, protocolTimeout: 24 * 3_600_000, ...options };
+  const common = { timeout: stepTimeout, protocolTimeout: stepTimeout, ...options };
   if (process.env.FIREFOX) {
     const extraPrefsFirefox = { "network.dns.localDomains": INSECURE_HOST, ...options.extraPrefsFirefox };
     return puppeteer.launch({
@@ -52,7 +53,7 @@ export function launch(options: LaunchOptions = {}): Promise<Browser> {
 /** Opens the test's page. Its intervals stand still, so that no timeout of the store depends on the machine. */
 export async function newTab(browser: Browser | BrowserContext, url: string): Promise<Page> {
   const page = await browser.newPage();
-  page.setDefaultTimeout(0);
+  page.setDefaultTimeout(stepTimeout);
   await page.goto(url);
   await prepare(page);
   return page;
@@ -119,7 +120,10 @@ export function ownsStore(page: Page, name: string): Promise<boolean> {
 /** Kills the process of a tab. Firefox lets a test only close it. */
 export async function crash(page: Page): Promise<void> {
   if (!isFirefox) {
-    const crashed = new Promise((resolve) => page.once("error", resolve));
+    const crashed = new Promise((resolve, reject) => {
+      page.once("error", resolve);
+      setTimeout(() => reject(new Error("the tab didn't crash")), stepTimeout).unref();
+    });
     page.goto("chrome://kill").catch(() => {}); // it never loads
     await crashed;
   }

@@ -99,7 +99,7 @@ describe.runIf(!isFirefox && process.platform === "linux")("on a full disk", () 
     await breakIndex(page);
     const lookUp = () =>
       page.evaluate(() => errorOf(navigator.storage.getDirectory().then((root) => root.keys().next())));
-    await expect.poll(lookUp, { timeout: 600_000 }).toBe("no error");
+    await expect.poll(lookUp).toBe("no error");
 
     await reload(page);
     await openStore(page, "data");
@@ -118,7 +118,7 @@ describe.runIf(!isFirefox && process.platform === "linux")("on a full disk", () 
     expect(await page.evaluate(() => errorOf(db.delete("k/0")))).toMatch(/^NoSpaceError/);
 
     free();
-    await expect.poll(() => tryPut(page), { timeout: 600_000 }).toBe("no error");
+    await expect.poll(() => tryPut(page)).toBe("no error");
     expect(await countKeys(page)).toBe(KEYS);
   });
 });

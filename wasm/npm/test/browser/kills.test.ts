@@ -9,6 +9,7 @@ import { expect, inject, onTestFinished, test } from "vitest";
 import type { KeyValue, ListResult, PutResult, TxnResult, WatchEvent } from "../../src/types.ts";
 import { castawayPath, repository } from "../install.ts";
 import { crash, isFirefox, launch, newTab, openStore, ownsStore } from "./browser.ts";
+import { stepTimeout } from "./timeout.ts";
 
 const KILLS = Number(process.env.RUNS ?? 4);
 const CLIENTS_PER_TAB = 8;
@@ -64,7 +65,8 @@ class Run extends EventEmitter {
   }
 
   async until(isDone: () => boolean): Promise<void> {
-    while (!isDone()) await once(this, "progress");
+    const signal = AbortSignal.timeout(stepTimeout);
+    while (!isDone()) await once(this, "progress", { signal });
   }
 }
 
@@ -166,6 +168,7 @@ function check(operations: Operation[], name: string): string {
   writeFileSync(file, operations.map((operation) => `${formatOperation(operation)}\n`).join(""));
   const { stdout, stderr } = spawnSync(castawayPath, ["check", "--json", file], {
     encoding: "utf8",
+    timeout: stepTimeout,
   });
   return stdout + stderr;
 }

@@ -468,7 +468,7 @@ describe("several tabs", () => {
     const [a, b] = [await tab("frozen"), await tab("frozen")];
     const session = await a.createCDPSession();
     await session.send("Page.setWebLifecycleState", { state: "frozen" });
-    await expect.poll(() => ownsStore(b, "frozen"), { timeout: 600_000 }).toBe(true);
+    await expect.poll(() => ownsStore(b, "frozen")).toBe(true);
     expect(await get(b, "k")).toBeUndefined();
     await put(b, "k", "v");
     await session.send("Page.setWebLifecycleState", { state: "active" });

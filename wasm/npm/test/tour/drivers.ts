@@ -2,6 +2,7 @@
 import { createRequire } from "node:module";
 import puppeteer, { type Browser } from "puppeteer-core";
 import { launch } from "../browser/browser.ts";
+import { stepTimeout } from "../browser/timeout.ts";
 
 // The published types lack most of these.
 const require = createRequire(import.meta.url);
@@ -47,11 +48,11 @@ async function webkitTab(): Promise<Tab> {
   // These features are on in Safari, and off in this port.
   const args = ["--automation", "--features=+StorageAPI,+StorageAPIEstimate,+FileSystem,+AccessHandle"];
   const driver = await new Builder()
-    .usingServer(await service.start(600_000))
+    .usingServer(await service.start(stepTimeout))
     .withCapabilities({
       browserName: "MiniBrowser",
       "webkitgtk:browserOptions": { args },
-      timeouts: { script: 600_000 },
+      timeouts: { script: stepTimeout },
     })
     .build();
   await driver.manage().window().setRect(size);

@@ -5,6 +5,7 @@ import { fileURLToPath } from "node:url";
 import { preview } from "vite";
 import { afterAll, beforeAll, describe, expect, inject, test } from "vitest";
 import { withoutCompression } from "../browser/project.ts";
+import { stepTimeout } from "../browser/timeout.ts";
 import { drivers, type Tab } from "./drivers.ts";
 
 const root = new URL("../../../../", import.meta.url);
@@ -20,7 +21,9 @@ afterAll(() => server.close());
 
 /** The fragment of a link has the hashes of the native run. */
 const link = String(
-  execFileSync(file("bin/castaway"), ["link", file("examples/cas-counter.scenario")]),
+  execFileSync(file("bin/castaway"), ["link", file("examples/cas-counter.scenario")], {
+    timeout: stepTimeout,
+  }),
 ).match(/#\S+/)?.[0];
 
 describe.each(Object.entries(drivers))("%s", (engine, start) => {
@@ -30,12 +33,7 @@ describe.each(Object.entries(drivers))("%s", (engine, start) => {
     return () => tab.close();
   });
 
-  // The timeout only ends a test that hangs.
-  const poll = (expression: string) =>
-    expect.poll(() => tab.evaluate(expression), {
-      timeout: 300_000,
-      interval: 200,
-    });
+  const poll = (expression: string) => expect.poll(() => tab.evaluate(expression), { interval: 200 });
   const see = (text: string | RegExp) => poll("window.seen + document.body.innerText").toMatch(text);
 
   async function open(path: string): Promise<void> {
