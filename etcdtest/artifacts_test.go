@@ -52,7 +52,8 @@ func TestArtifactsAndAttributes(t *testing.T) {
 
 			var kept, mentioned []string
 			_ = filepath.WalkDir(dir, func(path string, _ fs.DirEntry, _ error) error {
-				if text, _ := os.ReadFile(path); filepath.Base(path) == "program.log" {
+				if filepath.Base(path) == "program.log" {
+					text, _ := os.ReadFile(path)
 					kept = append(kept, path+": "+string(text))
 				} else if !s.fails && strings.Contains(path, "_artifacts"+string(filepath.Separator)) {
 					t.Errorf("a passing test has left %s", path)

@@ -16,7 +16,11 @@ import (
 )
 
 // streamedRead is the grpc.ClientStream of a call of GetStream. For faults and reports, the whole stream is one request
-// like Get. That request runs in its own goroutine, which passes on each message when the program asks for it.
+// like Get, which runs in its own goroutine.
+//
+// That goroutine normally passes on each message when the program asks for it, so a slow reader holds up the member as
+// it would with etcd. An aimed run instead keeps all messages until the request has ended. Otherwise, a pause after the
+// response would come too late, and a fault would last until the program has read everything.
 type streamedRead struct {
 	client *client
 	ctx    context.Context // that of the call
@@ -26,7 +30,9 @@ type streamedRead struct {
 	// opened is closed when the request has been sent, and ended once it has returned err.
 	opened, ended chan struct{}
 	err           error
-	pages         chan *pb.RangeResponse
+	// next passes on a message. In an aimed run, kept has them instead.
+	next chan *pb.RangeResponse
+	kept []*pb.RangeResponse
 	// shown has the part of the response that a step shows.
 	shown pb.RangeResponse
 }
@@ -36,7 +42,7 @@ func (x *client) newStreamedRead(
 ) *streamedRead {
 	return &streamedRead{
 		client: x, ctx: ctx, conn: conn, open: open,
-		opened: make(chan struct{}), ended: make(chan struct{}), pages: make(chan *pb.RangeResponse),
+		opened: make(chan struct{}), ended: make(chan struct{}), next: make(chan *pb.RangeResponse),
 	}
 }
 
@@ -83,8 +89,12 @@ func (s *streamedRead) forward(ctx context.Context, request any) error {
 		page := message.RangeResponse
 		pairs := page.Kvs[:min(len(page.Kvs), steps.MaxPairs-len(s.shown.Kvs))]
 		proto.Merge(&s.shown, &pb.RangeResponse{Header: page.Header, Kvs: pairs, Count: page.Count})
+		if s.client.aimer() != nil {
+			s.kept = append(s.kept, page)
+			continue
+		}
 		select {
-		case s.pages <- page:
+		case s.next <- page:
 		case <-stream.Context().Done(): // the program has canceled the call or closed its client
 			return status.FromContextError(stream.Context().Err()).Err()
 		}
@@ -93,12 +103,18 @@ func (s *streamedRead) forward(ctx context.Context, request any) error {
 
 // RecvMsg implements grpc.ClientStream.
 func (s *streamedRead) RecvMsg(reply any) error {
+	message := reply.(*pb.RangeStreamResponse)
 	select {
-	case reply.(*pb.RangeStreamResponse).RangeResponse = <-s.pages:
+	case message.RangeResponse = <-s.next:
 		return nil
 	case <-s.ended:
+	}
+
+	if len(s.kept) == 0 {
 		return cmp.Or(s.err, io.EOF)
 	}
+	message.RangeResponse, s.kept = s.kept[0], s.kept[1:]
+	return nil
 }
 
 func (s *streamedRead) Context() context.Context   { return s.ctx }

@@ -12,6 +12,7 @@ import (
 
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
+	"go.etcd.io/etcd/client/v3/concurrency"
 	"google.golang.org/grpc/codes"
 	healthpb "google.golang.org/grpc/health/grpc_health_v1"
 	"google.golang.org/grpc/status"
@@ -136,12 +137,43 @@ func init() {
 	}
 	subjects["stream-abandoned"] = subject{aims: true, test: func(t *testing.T, cluster *etcdtest.Cluster) {
 		fillRange(t, cluster, 100)
-		ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
-		t.Cleanup(cancel)
-		if stream, err := cluster.Client().GetStream(ctx, "k/", clientv3.WithPrefix()); err == nil {
+		client := cluster.Client()
+		retry(func() (*concurrency.Session, error) { return concurrency.NewSession(client) })
+		if stream, err := client.GetStream(t.Context(), "k/", clientv3.WithPrefix()); err == nil {
 			<-stream
 		}
+		cluster.WaitForFaults()
 	}}
+	subjects["stream-then-pause"] = subject{
+		aims: true, options: []etcdtest.Option{only(faults.ProgramPause, faults.LeaseOutage)}, test: actsOnStreamedLock,
+		fails: true, want: []string{"acted without the lock", "program-pause: c1 is suspended .* after get lock"},
+	}
+	subjects["stream-of-old-revision"] = subject{
+		aims: true, options: []etcdtest.Option{only(faults.Compaction)},
+		fails: true, want: []string{"the store is compacted after the first message"},
+		test: func(t *testing.T, cluster *etcdtest.Cluster) {
+			fillRange(t, cluster, 35)
+			if sizes, _ := streamSizes(t.Context(), cluster.Client(), clientv3.WithRev(2)); len(sizes) == 1 {
+				t.Error("listed only some keys")
+			}
+		},
+	}
+}
+
+// actsOnStreamedLock reads its lock, and acts on it before the stream has ended.
+func actsOnStreamedLock(t *testing.T, cluster *etcdtest.Cluster) {
+	client, reliable := cluster.Client(), cluster.ReliableClient()
+	session := retry(func() (*concurrency.Session, error) { return concurrency.NewSession(client) })
+	_, _ = reliable.Put(t.Context(), "lock", "held", clientv3.WithLease(session.Lease()))
+
+	if stream, err := client.GetStream(t.Context(), "lock"); err == nil {
+		for message := range stream {
+			if value, _ := get(t, reliable, "lock"); len(message.GetKvs()) > 0 && value == "" {
+				t.Error("acted without the lock")
+			}
+		}
+	}
+	cluster.WaitForFaults()
 }
 
 // Run and Explore refuse the same options as etcd, and put the header only in the last message.

@@ -60,7 +60,8 @@ func dialTimeoutOf(target *url.URL) time.Duration {
 		return 0
 	}
 
-	// The address is valid because the client is on the heap, and a caller of this function still uses it.
+	// Only clientv3 uses this scheme. The address is valid because its client is on the heap, and a caller of this
+	// function still uses it. TestFirstRenewalTimeout fails if a new clientv3 changes the target or the field.
 	client := *(**clientv3.Client)(unsafe.Pointer(new(uintptr(address))))
 	if config := reflect.ValueOf(client).Elem().FieldByName("cfg"); config.IsValid() {
 		return time.Duration(config.FieldByName("DialTimeout").Int())

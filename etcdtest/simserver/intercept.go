@@ -55,8 +55,8 @@ func (m *Member) Intercept(ctx context.Context, call api.Call, handle func(conte
 }
 
 // interceptReliable admits every call of the reliable client. A stream runs at the leader. If that is cut off, the
-// client gets an error after which it resumes the stream. A RangeStream can't be resumed, and needs no leader once it
-// has read its keys.
+// client gets an error after which it resumes the stream. clientv3 doesn't resume a RangeStream, which therefore
+// counts as a request: Do retries its read until it succeeds.
 func (c *Cluster) interceptReliable(ctx context.Context, call api.Call, handle func(context.Context) error) error {
 	ctx = server.WithFullAccess(ctx)
 	if !call.Stream || call.Method == "RangeStream" {

@@ -12,6 +12,10 @@ import (
 func (m *Member) ContinueRange(ctx context.Context, request kv.RangeRequest) error {
 	c := m.cluster
 	client, label := identifyClient(ctx)
+	if client == Reliable {
+		return nil // without letting time pass, in which a fault could compact the store
+	}
+
 	released := make(chan error, 1)
 	proceed := func(_ unit.Time, fault CallFault) { released <- fault.Refusal }
 	c.submit(input{member: m.id, client: client, label: label, content: request.String(), schedule: func(at unit.Time) {

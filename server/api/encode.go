@@ -11,8 +11,8 @@ import (
 )
 
 // directMessage is a response that writes its own fields, with the numbers from etcd's rpc.proto and kv.proto. It is
-// for responses with many keys or events, for which etcd's generated types take several times as long. They would also
-// be a copy for each of the streams that share the events of a revision while they wait for memory to encode them in.
+// for responses with many keys or events, for which etcd's generated types take several times as long. It also copies
+// nothing until it's encoded, so thousands of streams can share the events of a revision while they wait for memory.
 //
 // It is called twice, to measure the message and then to encode it.
 type directMessage func(*fieldWriter)

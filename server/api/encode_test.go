@@ -33,7 +33,8 @@ func TestRangeResponseEncoding(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		r := rapid.Make[kv.RangeResponse]().Draw(t, "response")
 		want := ResponseToWire(r).(*pb.RangeResponse)
-		if h := want.Header; rapid.Bool().Draw(t, "has a header") {
+		if rapid.Bool().Draw(t, "has a header") {
+			h := want.Header
 			h.ClusterId, h.MemberId = rapid.Uint64().Draw(t, "cluster"), rapid.Uint64().Draw(t, "member")
 			h.RaftTerm = rapid.Uint64().Draw(t, "term")
 		} else {

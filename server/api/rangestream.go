@@ -29,11 +29,12 @@ func CheckRangeStream(r kv.RangeRequest) error {
 //
 // The first page has ten keys. The number doubles after a page of less than half of requestBytes, which is the limit on
 // a request, and it halves after a page of more than twice that.
-func SplitRange(r kv.RangeRequest, rest kv.RangeResponse, requestBytes int) (pages []kv.RangeResponse) {
+func SplitRange(r kv.RangeRequest, whole kv.RangeResponse, requestBytes int) (pages []kv.RangeResponse) {
 	if r.Limit < 0 { // etcd takes that as the size of the first page, where it means all keys
-		return []kv.RangeResponse{rest}
+		return []kv.RangeResponse{whole}
 	}
 
+	rest := whole
 	for n := 10; n < len(rest.KVs); {
 		page := kv.RangeResponse{KVs: rest.KVs[:n]}
 		pages = append(pages, page)

@@ -114,7 +114,7 @@ func (in *Injector) sendRequest(ctx context.Context, c *call, f *fault, send Sen
 	inFlight, cancel := context.WithCancel(in.active)
 	defer cancel()
 	stage := simserver.AnyCall
-	if f != nil && c.awaitsPages(f.shot.Kind) {
+	if f != nil && c.awaitsPages(f.shot) {
 		stage = simserver.Pages
 	}
 	matches := func(arrived simserver.Call) bool { return stage.Matches(arrived) && c.matches(arrived) }

@@ -249,7 +249,7 @@ func (s *Search) AddPass(p Plan, t *Trace) {
 		s.addMiss(last, noEvent)
 	case hasMissed && isReached && last.Kind == faults.IsolatedMember:
 		s.addMiss(last, memberNeeded)
-	case hasMissed && isReached && r.awaitsPages(last.Kind):
+	case hasMissed && isReached && r.awaitsPages(last):
 		s.addMiss(last, onePage)
 	case hasMissed:
 		s.addMiss(last, notHit)

@@ -90,9 +90,11 @@ func functionName(f goruntime.Frame) string {
 
 func (u *Usage) is(classes ...string) bool { return slices.Contains(classes, u.Class) }
 
-// awaitsPages reports whether a kind of fault hits the site's calls in the middle of their streamed response.
-func (u *Usage) awaitsPages(kind faults.Kind) bool {
-	return u.IsStreamed && (kind == faults.BrokenStream || (kind == faults.Compaction && !u.NeedsHistory))
+// awaitsPages reports whether a shot hits the site's calls in the middle of their streamed response. A compaction can
+// also precede a read of an old revision, so for such a read only its variant waits.
+func (u *Usage) awaitsPages(shot Shot) bool {
+	isLateCompaction := shot.Kind == faults.Compaction && (shot.IsVariant || !u.NeedsHistory)
+	return u.IsStreamed && (shot.Kind == faults.BrokenStream || isLateCompaction)
 }
 
 // aimedKind is a kind of fault that can be aimed.

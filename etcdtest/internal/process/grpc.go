@@ -63,7 +63,7 @@ func (p *Process) interceptStream(
 	open grpc.Streamer, options ...grpc.CallOption,
 ) (_ grpc.ClientStream, err error) {
 	if method == pb.KV_RangeStream_FullMethodName {
-		r := &streamedRead{owner: p, caller: Current()}
+		r := &crashableRead{owner: p, caller: Current()}
 		ctx, r.release = p.own(ctx, conn)
 		r.blockIfDead()
 		if r.ClientStream, err = open(ctx, d, conn, method, options...); err != nil {
@@ -94,25 +94,25 @@ func (p *Process) interceptStream(
 	return s, nil
 }
 
-// streamedRead is the stream of a call of GetStream. Like a unary call, it never continues after a crash of its caller
+// crashableRead is the stream of a call of GetStream. Like a unary call, it never continues after a crash of its caller
 // or of the owner of its client.
-type streamedRead struct {
+type crashableRead struct {
 	grpc.ClientStream
 	owner, caller *Process
 	release       func()
 }
 
-func (r *streamedRead) blockIfDead() {
+func (r *crashableRead) blockIfDead() {
 	r.caller.BlockIfDead()
 	r.owner.BlockIfDead()
 }
 
-func (r *streamedRead) SendMsg(request any) error {
+func (r *crashableRead) SendMsg(request any) error {
 	defer r.blockIfDead()
 	return r.ClientStream.SendMsg(request)
 }
 
-func (r *streamedRead) RecvMsg(reply any) error {
+func (r *crashableRead) RecvMsg(reply any) error {
 	err := r.ClientStream.RecvMsg(reply)
 	// Exiting this goroutine of clientv3 would close the program's channel, as if all keys had arrived.
 	if r.caller.awaitUnwinding() || r.owner.awaitUnwinding() {
