@@ -198,8 +198,8 @@ func (s *service) execute(ctx context.Context, request any) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	if r, ok := response.(kv.RangeResponse); ok {
-		return rangeMessage(s.headerAt(r.Revision), r), nil
+	if isDirect(response) {
+		return keyMessage(s.headerAt(response.At()), response), nil
 	}
 	return s.toWire(response), nil
 }

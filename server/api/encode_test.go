@@ -29,20 +29,35 @@ func TestWatchResponseEncoding(t *testing.T) {
 	})
 }
 
-func TestRangeResponseEncoding(t *testing.T) {
+func TestKeyResponseEncoding(t *testing.T) {
+	asResponse := func(r any) kv.Response { return r.(kv.Response) }
+	operations := rapid.Map(rapid.OneOf(
+		rapid.Make[kv.RangeResponse]().AsAny(), rapid.Make[kv.PutResponse]().AsAny(), rapid.Make[kv.DeleteRangeResponse]().AsAny(),
+	), asResponse)
+	transactions := rapid.Custom(func(t *rapid.T) kv.Response {
+		return kv.TxnResponse{
+			Header: rapid.Make[kv.Header]().Draw(t, "header"), Succeeded: rapid.Bool().Draw(t, "succeeded"),
+			Responses: rapid.SliceOf(operations).Draw(t, "operations"),
+		}
+	})
+
 	rapid.Check(t, func(t *rapid.T) {
-		r := rapid.Make[kv.RangeResponse]().Draw(t, "response")
-		want := ResponseToWire(r).(*pb.RangeResponse)
-		if rapid.Bool().Draw(t, "has a header") {
-			h := want.Header
-			h.ClusterId, h.MemberId = rapid.Uint64().Draw(t, "cluster"), rapid.Uint64().Draw(t, "member")
-			h.RaftTerm = rapid.Uint64().Draw(t, "term")
-		} else {
-			want.Header = nil
+		r := rapid.OneOf(operations, transactions).Draw(t, "response")
+		if nested := (kv.TxnResponse{Responses: []kv.Response{r, kv.TxnResponse{}}}); !isDirect(r) || isDirect(nested) {
+			t.Fatalf("isDirect is wrong")
 		}
 
-		expectSameBytes(t, rangeMessage(want.Header, r), want)
-		expectSameBytes(t, rangeStreamMessage(want.Header, r), &pb.RangeStreamResponse{RangeResponse: want})
+		want := ResponseToWire(r).(proto.Message)
+		h := want.(interface{ GetHeader() *pb.ResponseHeader }).GetHeader()
+		h.ClusterId, h.MemberId = rapid.Uint64().Draw(t, "cluster"), rapid.Uint64().Draw(t, "member")
+		h.RaftTerm = rapid.Uint64().Draw(t, "term")
+		expectSameBytes(t, keyMessage(h, r), want)
+
+		if page, ok := want.(*pb.RangeResponse); ok {
+			expectSameBytes(t, rangeStreamMessage(h, r), &pb.RangeStreamResponse{RangeResponse: page})
+			page.Header = nil
+			expectSameBytes(t, rangeStreamMessage(nil, r), &pb.RangeStreamResponse{RangeResponse: page})
+		}
 	})
 }
 
@@ -68,7 +83,7 @@ func BenchmarkEncodeRange(b *testing.B) {
 		}
 
 		for name, convert := range map[string]func() any{
-			"direct":    func() any { return rangeMessage(&pb.ResponseHeader{Revision: 900}, r) },
+			"direct":    func() any { return keyMessage(&pb.ResponseHeader{Revision: 900}, r) },
 			"generated": func() any { return ResponseToWire(r) },
 		} {
 			b.Run(fmt.Sprintf("keys=%d/impl=%s", keys, name), func(b *testing.B) {

@@ -42,7 +42,7 @@ func SplitRange(r kv.RangeRequest, whole kv.RangeResponse, requestBytes int) (pa
 
 		// etcd measures the result of its read, which has looked at one more key.
 		page.More, page.Count = true, int64(n+1)
-		size := newResponse(rangeMessage(&pb.ResponseHeader{Revision: int64(rest.Revision)}, page)).size
+		size := newResponse(keyMessage(&pb.ResponseHeader{Revision: int64(rest.Revision)}, page)).size
 		if size < requestBytes/2 {
 			n *= 2
 		} else if int64(size) > 2*int64(requestBytes) {

@@ -43,6 +43,12 @@ func get(ctx context.Context, c *clientv3.Client, i int64) error {
 	return err
 }
 
+// list sends a request of the List benchmark, which reads the keys of the Get benchmark at once.
+func list(ctx context.Context, c *clientv3.Client, _ int64) error {
+	_, err := c.Get(ctx, "key/00000", clientv3.WithPrefix())
+	return err
+}
+
 // txn sends the i-th request of the Txn benchmark: 16 puts, on the keys of the Put benchmark.
 func txn(ctx context.Context, c *clientv3.Client, i int64) error {
 	var puts [16]clientv3.Op
@@ -55,8 +61,10 @@ func txn(ctx context.Context, c *clientv3.Client, i int64) error {
 
 // The throughput benchmarks over plain connections and over TLS. Gets need an earlier load to put their keys.
 var (
-	plainLoads = []load{{"Put", 1, put}, {"Put", 64, put}, {"Put", 256, put}, {"Get", 64, get}, {"Txn", 64, txn}}
-	tlsLoads   = []load{{"PutTLS", 64, put}, {"GetTLS", 64, get}}
+	plainLoads = []load{
+		{"Put", 1, put}, {"Put", 64, put}, {"Put", 256, put}, {"Get", 64, get}, {"List", 16, list}, {"Txn", 64, txn},
+	}
+	tlsLoads = []load{{"PutTLS", 64, put}, {"GetTLS", 64, get}}
 )
 
 func main() {
