@@ -18,7 +18,6 @@ import (
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
-	"github.com/castaway-kv/castaway/server/extras"
 )
 
 func (h *Host) startCluster(config *ClusterConfig, urls []string) error {
@@ -71,8 +70,7 @@ func toKinds(names []string) (kinds []faults.Kind) {
 
 // serve serves gRPC and JSON for a member of a simulated cluster.
 func serve(m *simserver.Member, l net.Listener) {
-	config := simserver.ListenConfig{AddExtras: extras.Add}
-	_ = m.NewServer(config).Serve(l, nil) // the engine ends before the cluster does
+	_ = m.NewServer(simserver.ListenConfig{}).Serve(l, nil) // the engine ends before the cluster does
 }
 
 // control executes a command that has no result.

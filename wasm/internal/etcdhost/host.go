@@ -16,7 +16,6 @@ import (
 	"github.com/castaway-kv/castaway/server"
 	"github.com/castaway-kv/castaway/server/api"
 	"github.com/castaway-kv/castaway/server/backend"
-	"github.com/castaway-kv/castaway/server/extras"
 )
 
 // Host runs the operations of one node or cluster. Its methods never block.
@@ -133,7 +132,6 @@ func (h *Host) startNode(urls []string) error {
 
 	member := backend.Of(node)
 	config := api.Config{Name: "default", ClientURLs: urls, Quota: machine.DefaultQuota, Unlimited: true}
-	extras.Add(&config, member)
 	s, err := api.New(member, config)
 	if err != nil {
 		return err

@@ -106,6 +106,7 @@ describe("a node", () => {
     const url = new URL("/v3/kv/range", node.endpoints[0]);
     const response = await fetch(url, { method: "POST", body: JSON.stringify({ key: btoa("a") }) });
     expect(await response.json()).toMatchObject({ kvs: [{ value: btoa("1") }] });
+    expect(await (await fetch(new URL("/metrics", url))).text()).toContain("has no metrics");
     await expect(startNode({ port: Number(url.port) })).rejects.toThrow("EADDRINUSE");
     await node.close();
     await closing(startNode({ port: Number(url.port) }));
