@@ -99,12 +99,12 @@ func init() {
 		},
 		"keeps-partial-result": {
 			test: listsUntil(func(sizes []int, _ error) bool { return len(sizes) > 0 }), options: []etcdtest.Option{only(faults.BrokenStream)},
-			fails: true, want: []string{`listed only \[10\]`, `\*.*after its first message`, `get --prefix k/ → error: broken connection`},
+			fails: true, want: []string{`listed only \[10\]`, `\*.*after its first ten keys`, `get --prefix k/ → error: broken connection`},
 		},
 		"ignores-compaction": {
 			test:    listsUntil(func(_ []int, err error) bool { return err == nil || errors.Is(err, rpctypes.ErrCompacted) }),
 			options: []etcdtest.Option{only(faults.Compaction)},
-			fails:   true, want: []string{`listed only \[10\]`, `get --prefix k/ → error: .*compacted`},
+			fails:   true, want: []string{`listed only \[10\]`, `\*.*after its first ten keys`, `get --prefix k/ → error: .*compacted`},
 		},
 		"in-process": {test: streamsInProcess, options: []etcdtest.Option{only(faults.ProgramCrash)}},
 	} {

@@ -194,10 +194,7 @@ func (r *round) watchLag(g *generator, call *simserver.HeldCall) (string, func()
 }
 
 func (r *round) compactBeforeRead(_ *generator, call *simserver.HeldCall) (string, func()) {
-	return ", after pass-revisions; compact", func() {
-		r.ExecAll("pass-revisions; compact")
-		call.Release(simserver.CallFault{})
-	}
+	return ", after pass-revisions; compact", call.CompactAndRelease
 }
 
 func (*round) breakStream(_ *generator, call *simserver.HeldCall) (string, func()) {

@@ -50,7 +50,7 @@ func (c Call) format(recorder *steps.Recorder) string {
 		return fmt.Sprintf("%s: the watch event of revision %d", c.Client, r.Events[0].KV.ModRevision)
 	}
 	if c.Kind == Pages {
-		return c.Client + ": the rest of " + recorder.FormatRequest(c.Content)
+		return c.Client + ": " + recorder.FormatRequest(c.Content) + ", after its first ten keys"
 	}
 	return c.Client + ": " + recorder.FormatRequest(c.Content)
 }

@@ -37,6 +37,17 @@ func (m *Member) ContinueRange(ctx context.Context, request kv.RangeRequest) err
 
 // BreakStream ends a held call of the kind Pages with the error of a broken connection.
 func (h *HeldCall) BreakStream() {
-	h.member.cluster.RecordFault(h.Text+" is lost after its first message", h.Client)
+	h.member.cluster.RecordFault(h.Text+": the stream breaks", h.Client)
 	h.Release(CallFault{Refusal: errConnectionLost})
+}
+
+// CompactAndRelease compacts the store beyond every revision that the client knows, and then lets the call proceed.
+func (h *HeldCall) CompactAndRelease() {
+	c := h.member.cluster
+	if h.Kind == Pages {
+		c.RecordFault(h.Text+": the stream waits", h.Client)
+	}
+	c.passRevisions()
+	c.Compact()
+	h.Release(CallFault{})
 }

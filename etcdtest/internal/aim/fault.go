@@ -287,8 +287,7 @@ func (f *fault) compactBeforeRead(held *simserver.HeldCall) {
 		when = "after the first message of"
 	}
 	f.hit("the store is compacted %s %s's %v", when, held.Client, f.shot.Site)
-	f.sim.ExecAll("pass-revisions; compact")
-	held.Release(simserver.CallFault{})
+	held.CompactAndRelease()
 }
 
 func (f *fault) breakStream(held *simserver.HeldCall) {

@@ -82,10 +82,9 @@ func (r *Run) hasSeveralPages(m *message) bool {
 // cutStream executes the streamed read m, and ends its response with the error of o after the first message.
 func (r *Run) cutStream(m *message, o *outcome.Outcome) {
 	response := r.perform(m, r.machine)
+	r.recordHit(m, "the stream of %s stops after its first ten keys")
 	if o == outcome.CompactedStream {
 		r.compactAll(m)
-	} else {
-		r.recordHit(m, "the response to %s breaks off after its first message")
 	}
 
 	r.recordError(m, o.Err)
