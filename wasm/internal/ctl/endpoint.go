@@ -265,7 +265,6 @@ func (l *listing) addStatus(endpoint string, node Status) {
 	p.field("Leader", node.Leader)
 	p.field("IsLearner", node.IsLearner)
 	p.field("RaftIndex", node.Index)
-	p.field("RaftTerm", node.Term)
 	p.field("RaftAppliedIndex", node.Applied)
 	p.field("Errors", problems)
 	p.textField("Endpoint", endpoint)
