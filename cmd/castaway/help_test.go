@@ -49,7 +49,7 @@ func runExamples(t *testing.T, examples string) {
 		// Some examples show a failure or a difference. castaway play looks for the playground after its scenario.
 		isExpected := regexp.MustCompile(`(?m)^FAIL .* is not linearizable|^The runs differ|built without the playground`)
 		status := shell.ProcessState.ExitCode()
-		if status != cli.StatusOK && (status != cli.StatusFailed || !isExpected.Match(output)) {
+		if status != cli.StatusOK && (status == cli.StatusBadInput || !isExpected.Match(output)) {
 			t.Errorf("$ %s\nexit status %d\n%s", line, status, output)
 		}
 	}

@@ -35,9 +35,12 @@ func newRootCommand() *cobra.Command {
 		Long: `Castaway is a key-value store with etcd's API, plus a cluster simulator.
 
 ` + firstSteps(),
-		Args: cli.ArgCount(0, 0),
-		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
+		Version: fmt.Sprintf("%s %s %s/%s", cli.Version(), runtime.Version(), runtime.GOOS, runtime.GOARCH),
+		Args:    cli.ArgCount(0, 0),
+		RunE:    func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
+	root.SetVersionTemplate("castaway {{.Version}}\n")
+	root.Flags().Bool("version", false, "print the version") // Cobra's own flag would also take -v
 	root.SetUsageTemplate(root.UsageTemplate() + "{{if not .HasParent}}" + rootNotes + "{{end}}")
 
 	commands := slices.Concat(play.Commands(), run.Commands(), histories.Commands(), fuzz.Commands(), serve.Commands())
@@ -71,15 +74,7 @@ func firstSteps() string {
 const rootNotes = `
 Paths such as docs/ in the help refer to Castaway's repository.
 
-Exit status, unless the command says otherwise:
-  0    PASS, or success
-  1    FAIL, or the command couldn't do its work (a port is in use, for example)
-  2    invalid input
-  3    NO VERDICT, for example because a check reached its limit
-  4    Castaway has a bug
-  130  interrupted by Ctrl-C
-  143  stopped by SIGTERM
-`
+` + cli.StatusHelp
 
 // helpGroups are the sections of castaway --help.
 var helpGroups = []struct {
@@ -97,9 +92,8 @@ func newVersionCommand() *cobra.Command {
 		Short: "Print the version",
 		Args:  cli.ArgCount(0, 0),
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			_, err := fmt.Fprintf(cmd.OutOrStdout(), "castaway %s %s %s/%s\n",
-				cli.Version(), runtime.Version(), runtime.GOOS, runtime.GOARCH)
-			return err
+			_, err := fmt.Fprintln(cmd.OutOrStdout(), "castaway", cmd.Root().Version)
+			return cli.Failure(err)
 		},
 	}
 }

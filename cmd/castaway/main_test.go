@@ -157,7 +157,7 @@ func TestPlayWithoutPlayground(t *testing.T) {
 	status := cli.Execute(context.Background(), newRootCommand(), []string{"play", "--no-open"}, strings.NewReader(""), io.Discard, &stderr)
 	const want = "this binary was built without the playground: " +
 		"run `make install` in a clone of the repository to get one that has it\n"
-	if status != cli.StatusFailed || stderr.String() != want {
+	if status != cli.StatusEnvironment || stderr.String() != want {
 		t.Errorf("status %d, %q", status, stderr.String())
 	}
 }
@@ -181,7 +181,7 @@ func TestHelpOffersPlayground(t *testing.T) {
 	}
 }
 
-// A closed output pipe is reported as a failure, not as invalid input.
+// A closed output pipe is neither a failed check nor invalid input.
 func TestRunWithClosedOutput(t *testing.T) {
 	reader, writer := io.Pipe()
 	if err := reader.Close(); err != nil {
@@ -189,7 +189,7 @@ func TestRunWithClosedOutput(t *testing.T) {
 	}
 	var stderr bytes.Buffer
 	status := cli.Execute(context.Background(), newRootCommand(), []string{"run", "-"}, strings.NewReader("castaway 1\nrun 1s\n"), writer, &stderr)
-	if status != cli.StatusFailed || !strings.Contains(stderr.String(), "closed pipe") {
+	if status != cli.StatusEnvironment || !strings.Contains(stderr.String(), "closed pipe") {
 		t.Errorf("status %d, %q", status, stderr.String())
 	}
 }

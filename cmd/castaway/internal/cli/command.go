@@ -15,66 +15,15 @@ import (
 	"github.com/castaway-kv/castaway/internal/text/escape"
 )
 
-// Exit statuses of all commands.
-const (
-	StatusOK = 0
-	// StatusFailed is the exit status after a failed check, or after a runtime failure such as an I/O error.
-	StatusFailed = 1
-	// StatusBadInput means that a flag, an argument or an input file is invalid.
-	StatusBadInput = 2
-	// StatusUndecided is the exit status when a checker gives up without a verdict, for example on a timeout.
-	StatusUndecided = 3
-	// StatusBug means that Castaway itself is to blame, for example after a panic.
-	StatusBug = 4
-	// StatusEnvironment replaces StatusFailed after a runtime failure of cluster and fuzz, where it would be taken for
-	// a finding.
-	StatusEnvironment ExitStatus = 5
-)
-
-// AbortOnCrash is the annotation of a command that must end with SIGABRT after a crash in a background goroutine. The
-// Go runtime would exit with 2, which blames the user's input.
-const AbortOnCrash = "abort-on-crash"
-
-// ExitStatus is an error that only selects the exit status, after the command has printed its result. If a signal
-// cancels a command's context, its cause wraps the status for that signal.
-type ExitStatus int
-
-func (s ExitStatus) Error() string { return fmt.Sprint("exit status ", int(s)) }
-
-// These errors only select the exit status. They are not printed, because the command's output explains the result.
-var (
-	ErrCheckFailed error = ExitStatus(StatusFailed)
-	ErrUndecided   error = ExitStatus(StatusUndecided)
-)
-
-// failureError wraps an error that is not caused by invalid input, so that the process exits with StatusFailed.
-type failureError struct{ error }
-
-func (f failureError) Unwrap() error { return f.error }
-
-// Failure marks err as caused by the environment rather than by invalid input, so that the process exits with
-// StatusFailed. Failure(nil) is nil.
-func Failure(err error) error {
-	if err == nil {
-		return nil
-	}
-	return failureError{err}
-}
-
-// IsFailure reports whether err, or an error that it wraps, was returned by Failure.
-func IsFailure(err error) bool { return errors.As(err, new(failureError)) }
-
 // Main installs the signal handler, runs the command line of the process, and exits.
 func Main(root *cobra.Command) {
 	ctx, cancel := context.WithCancelCause(context.Background())
+	ctx, found := trackFailure(ctx)
 	out := &Output{dst: os.Stdout}
-	if cmd, _, err := root.Find(os.Args[1:]); err == nil {
-		if _, ok := cmd.Annotations[AbortOnCrash]; ok {
-			debug.SetTraceback("crash")
-		}
-	}
+	// After a panic in another goroutine, the runtime would otherwise exit with 2, which blames the user's input.
+	debug.SetTraceback("crash")
 
-	exitOnSignal(cancel, out)
+	exitOnSignal(cancel, out, found)
 	os.Exit(Execute(ctx, root, os.Args[1:], os.Stdin, out, os.Stderr))
 }
 
@@ -89,25 +38,12 @@ func Execute(ctx context.Context, root *cobra.Command, args []string, stdin io.R
 	root.SetOut(stdout)
 	root.SetErr(stderr)
 
+	ctx, found := trackFailure(ctx)
 	err := executeAndRecover(ctx, root)
 	if err != nil && !errors.As(err, new(ExitStatus)) {
 		fmt.Fprintln(stderr, escape.Terminal(err.Error())) //nolint:errcheck // nowhere to report it
 	}
-	return StatusOf(err)
-}
-
-// StatusOf returns the exit status of a command that returns err.
-func StatusOf(err error) int {
-	status, isStatus := errors.AsType[ExitStatus](err)
-	switch {
-	case err == nil:
-		return StatusOK
-	case isStatus:
-		return int(status)
-	case IsFailure(err):
-		return StatusFailed
-	}
-	return StatusBadInput
+	return found.override(StatusOf(err))
 }
 
 // executeAndRecover runs root and converts a panic to StatusBug. An unrecovered panic would exit with status 2, which

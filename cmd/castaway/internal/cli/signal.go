@@ -36,7 +36,7 @@ func SetGracefulShutdown(enabled bool) bool { return gracefulShutdown.Swap(enabl
 
 // exitOnSignal installs a handler for SIGINT, SIGTERM and SIGHUP that flushes the complete lines buffered in stdout and
 // exits. After SetGracefulShutdown(true), the first signal only calls cancel.
-func exitOnSignal(cancel func(cause error), stdout *Output) {
+func exitOnSignal(cancel func(cause error), stdout *Output, found *failureMark) {
 	signals := make(chan os.Signal, 2)
 	signal.Notify(signals, os.Interrupt, syscall.SIGTERM)
 	if !signal.Ignored(syscall.SIGHUP) { // as under nohup
@@ -52,10 +52,10 @@ func exitOnSignal(cancel func(cause error), stdout *Output) {
 
 		status := statusSignal + int(s.(syscall.Signal))
 		// The timer ends the process if a blocked write holds exitMu.
-		time.AfterFunc(exitGracePeriod, func() { os.Exit(status) })
+		time.AfterFunc(exitGracePeriod, func() { os.Exit(found.override(status)) })
 		exitMu.Lock()
 		stdout.writeLines()
-		os.Exit(status)
+		os.Exit(found.override(status))
 	}()
 }
 

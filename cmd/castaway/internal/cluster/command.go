@@ -21,7 +21,6 @@ import (
 	"github.com/castaway-kv/castaway/etcdtest/faults"
 	"github.com/castaway-kv/castaway/etcdtest/simserver"
 	"github.com/castaway-kv/castaway/internal/seedtest"
-	"github.com/castaway-kv/castaway/internal/text/escape"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
@@ -120,18 +119,7 @@ See "castaway help scenario".
 With COMMAND, the variables CASTAWAY_SEEDS, CASTAWAY_FIRST_SEED, CASTAWAY_SHARD,
 and CASTAWAY_FOR set defaults for the matching flags, unless you pass --seed.
 
-Guide: docs/test/any-language.md
-
-Exit status:
-  0    success
-  1    COMMAND failed or timed out, or an expectation in FILE does not hold
-  2    invalid input: a flag, FILE, or a command to the console or the API
-  3    nothing was tested (no run had both requests and its intended faults),
-       or the checker reached no verdict on the cluster's history
-  4    Castaway has a bug: it panicked, or its cluster violated one of etcd's
-       guarantees (a background crash causes SIGABRT, or 134, instead)
-  5    the cluster or COMMAND can't start, or a file can't be written
-  130  Ctrl-C interrupted COMMAND (143 for SIGTERM)`
+Guide: docs/test/any-language.md`
 
 // NewCommand returns castaway cluster.
 func NewCommand() *cobra.Command {
@@ -158,7 +146,6 @@ func NewCommand() *cobra.Command {
 			cli.SetGracefulShutdown(true)
 			return o.run(cmd)
 		},
-		Annotations:           map[string]string{cli.AbortOnCrash: ""},
 		DisableFlagsInUseLine: true,
 	}
 	o.addFlags(cmd.Flags())
@@ -367,8 +354,7 @@ func (o *options) run(cmd *cobra.Command) error {
 		status, err = newSuite(o, cmd.OutOrStdout(), cmd.ErrOrStderr()).run(cmd.Context())
 	}
 	if err != nil {
-		printf(cmd.ErrOrStderr(), "%s\n", escape.Terminal(err.Error()))
-		return cli.StatusEnvironment
+		return cli.Failure(err)
 	}
 	return status
 }

@@ -55,6 +55,9 @@ func (o *options) serve(ctx context.Context, console io.Reader, out io.Writer) (
 
 	r := s.check("")
 	c := seedtest.ConcludeAlone(r)
+	if c.Verdict == seedtest.Failed {
+		cli.MarkFailed(ctx)
+	}
 	printf(out, "%v\n", r.Summary)
 	if err := s.saveFiles(); err != nil {
 		printf(out, "%s\n", escape.Terminal(r.text(r.Reason)))

@@ -27,10 +27,8 @@ from a test script running under castaway cluster.
 
 It ends the random faults, except for a permanent one (such as a member that
 stays isolated), and then retries the command CHECK until it succeeds. Each
-attempt can take up to ten seconds.
-
-Exit status: 0 if CHECK succeeded, 1 if it was still failing when --within ran
-out, 2 for invalid input or if there's no cluster to talk to.`,
+attempt can take up to ten seconds. If CHECK is still failing when --within runs
+out, this command fails.`,
 		Example: `  # Wait until your service reports that it is healthy again.
   castaway eventually --within 30s -- curl -f http://127.0.0.1:8008/health`,
 		Args: cobra.MinimumNArgs(1),
@@ -82,6 +80,7 @@ func repeatCheck(ctx context.Context, check []string, limit time.Duration) error
 			return err
 		}
 		if time.Since(began) >= limit {
+			cli.MarkFailed(ctx)
 			return fmt.Errorf("%v after the transient faults ended, %s still fails with %s:\n%s",
 				limit, syntax.ShellJoin(check), failure, lastLines(string(output.Bytes()), maxPrintedLines))
 		}

@@ -116,7 +116,7 @@ func (s *suite) formatFailure(r *result) string {
 
 // printResult prints the warnings and the result of the suite, which ends with status. err is an error of the
 // environment, or nil.
-func (s *suite) printResult(status cli.ExitStatus, err error) {
+func (s *suite) printResult(status cli.ExitStatus, isInterrupted bool, err error) {
 	s.printer.printf("\n") // this also clears the status line
 	out := terminal.New(s.printer.out)
 	c := s.Conclude()
@@ -141,11 +141,8 @@ func (s *suite) printResult(status cli.ExitStatus, err error) {
 	text := s.formatResult(c)
 	if err != nil {
 		text = fmt.Sprintf("the test could not be completed; so far: %s", text)
-	} else if status != exitStatus[c.Verdict] { // finish has used the status of a signal instead
+	} else if isInterrupted {
 		text = "interrupted; so far: " + text
-		if c.Verdict == seedtest.Failed || c.Verdict == seedtest.Bug { // more runs couldn't undo the failure
-			status = exitStatus[c.Verdict]
-		}
 	}
 	_ = out.Conclude(status, text, next...) // as with printf, there is nowhere to report an error
 }

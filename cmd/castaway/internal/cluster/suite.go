@@ -99,24 +99,27 @@ func (s *suite) warnOfStorm(ctx context.Context, passed []*result) {
 }
 
 // finish writes the reports, prints the result, and returns the exit status. cause says why the runs were canceled, or
-// is nil. An error of the environment takes precedence over a signal, and a signal over the verdict.
+// is nil. A failure takes precedence over an error of the environment, and that over a signal.
 func (s *suite) finish(cause error) (cli.ExitStatus, error) {
 	status := exitStatus[s.Conclude().Verdict]
 	err := cause
 	// A signal cancels the runs with its exit status as the cause. That is no error.
-	if interrupted, ok := errors.AsType[cli.ExitStatus](cause); ok {
-		status = interrupted
+	signal, isInterrupted := errors.AsType[cli.ExitStatus](cause)
+	if isInterrupted {
 		err = nil
 	}
-
 	if s.out != "" {
 		err = errors.Join(err, s.writeReports())
 	}
-	if err != nil {
-		status = cli.StatusEnvironment
-	}
 
-	s.printResult(status, err)
+	switch {
+	case status == cli.StatusFailed || status == cli.StatusBug:
+	case err != nil:
+		status = cli.StatusEnvironment
+	case isInterrupted:
+		status = signal
+	}
+	s.printResult(status, isInterrupted, err)
 	return status, err
 }
 
@@ -130,6 +133,9 @@ func (s *suite) runSeed(ctx context.Context, seed uint64) {
 	})
 	r.Seed = seed
 	s.Add(r)
+	if r.Verdict == seedtest.Failed {
+		cli.MarkFailed(ctx)
+	}
 
 	// After an interrupt, the remaining seeds are listed as not run, unless there are too many.
 	if ctx.Err() != nil && (s.Count == 0 || s.Count > maxListedSeeds) {

@@ -237,18 +237,19 @@ func TestInterruptedSuite(t *testing.T) {
 	for _, test := range []struct {
 		after   time.Duration
 		failure func(*session) string
+		status  cli.ExitStatus
 		skipped int
 		result  string // a regular expression
 	}{
-		{15 * time.Second, pass, 2, `NO VERDICT  interrupted; .*2 not run, 1 passed`},
-		{15 * time.Second, fail, 2, `FAIL  interrupted; .*1 failed, 2 not run`},
-		{5 * time.Second, fail, 0, `NO VERDICT  interrupted; .*3 not run`}, // the signal is why the program fails
+		{15 * time.Second, pass, 130, 2, `NO VERDICT  interrupted; .*2 not run, 1 passed`},
+		{15 * time.Second, fail, 1, 2, `FAIL  interrupted; .*1 failed, 2 not run`},
+		{5 * time.Second, fail, 130, 0, `NO VERDICT  interrupted; .*3 not run`}, // the signal is why the program fails
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			ctx, cancel := context.WithCancelCause(t.Context())
 			time.AfterFunc(test.after, func() { cancel(cli.ExitStatus(130)) })
 			o := runSuite(ctx, t, "--seeds 3", putThen(10, test.failure))
-			if o.status != 130 || o.junit.Skipped != test.skipped || !regexp.MustCompile(test.result).MatchString(o.output) {
+			if o.status != test.status || o.junit.Skipped != test.skipped || !regexp.MustCompile(test.result).MatchString(o.output) {
 				t.Errorf("status %d, %d skipped, want %s:\n%s", o.status, o.junit.Skipped, test.result, o.output)
 			}
 		})

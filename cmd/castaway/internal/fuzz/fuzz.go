@@ -19,7 +19,6 @@ import (
 	"github.com/castaway-kv/castaway/fuzz/campaign"
 	"github.com/castaway-kv/castaway/fuzz/generate"
 	"github.com/castaway-kv/castaway/internal/seedtest"
-	"github.com/castaway-kv/castaway/internal/text/escape"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/bugs"
 	"github.com/castaway-kv/castaway/raftsim/rule"
@@ -57,7 +56,8 @@ etcd, see castaway cluster instead.
 The fuzzer simulates clusters with random clients and faults, checking
 properties such as "a term has at most one leader". When a run violates one, the
 fuzzer shrinks it by removing everything the failure doesn't need, and prints
-the result as a short scenario.
+the result as a short scenario. With --bug, the search passes if it finds that
+bug, and fails if it doesn't.
 
 With --out, the search is saved so that the same command can resume it. Open
 campaign.html in that directory to see what was found and which faults and
@@ -66,22 +66,14 @@ events were covered.
 The variables CASTAWAY_SEEDS, CASTAWAY_FIRST_SEED, CASTAWAY_SHARD, and
 CASTAWAY_FOR set defaults for the matching flags.
 
-Guide: docs/test/fuzz.md
-
-Exit status:
-  0    no property was violated; with --bug, the bug was found
-  1    a property was violated; with --bug, the bug was not found
-  2    invalid input
-  3    no run finished with a verdict
-  5    a file can't be read or written
-  130  Ctrl-C came before the limit set by --for or --seeds (143 for SIGTERM)`,
+Guide: docs/test/fuzz.md`,
 		Example: `  # Watch the fuzzer find a known bug.
   castaway fuzz --bug quorum-miscounted --for 1m
 
   # Search for ten minutes and save the results.
   castaway fuzz --for 10m --out campaign`,
 		Args: cli.ArgCount(0, 0),
-		RunE: func(cmd *cobra.Command, _ []string) error { return separateFailures(cmd, runFuzz(cmd, &flags)) },
+		RunE: func(cmd *cobra.Command, _ []string) error { return runFuzz(cmd, &flags) },
 	}
 
 	f := cmd.Flags()
@@ -175,7 +167,7 @@ func runFuzz(cmd *cobra.Command, flags *fuzzFlags) error {
 	if s.hasLimit() {
 		interruption = context.Cause(cmd.Context())
 	}
-	return s.finish(campaigns, cmd.OutOrStdout(), interruption)
+	return s.finish(ctx, campaigns, cmd.OutOrStdout(), interruption)
 }
 
 // validate returns an error that names the first invalid flag.
@@ -205,15 +197,6 @@ func (f *fuzzFlags) validate() error {
 		return fmt.Errorf("--save-every: expected a time such as 10s, found %v", f.saveEvery)
 	}
 	return nil
-}
-
-// separateFailures gives errors of the environment an exit status of their own. They must not be taken for findings.
-func separateFailures(cmd *cobra.Command, err error) error {
-	if !cli.IsFailure(err) {
-		return err
-	}
-	cmd.PrintErrln(escape.Terminal(err.Error()))
-	return cli.StatusEnvironment
 }
 
 // openCampaigns creates or resumes one campaign shard per --jobs. It also returns the locked --out directory, or nil
@@ -251,7 +234,7 @@ func openCampaigns(stderr io.Writer, flags *fuzzFlags) ([]*campaign.Campaign, *c
 }
 
 // finish writes the report, and prints the summary and the result; see search.conclude. stdout gets the JSON of --json.
-func (s *search) finish(campaigns []*campaign.Campaign, stdout io.Writer, interruption error) error {
+func (s *search) finish(ctx context.Context, campaigns []*campaign.Campaign, stdout io.Writer, signal error) error {
 	var states []*campaign.State
 	for _, c := range campaigns {
 		states = append(states, new(c.Save()))
@@ -262,6 +245,10 @@ func (s *search) finish(campaigns []*campaign.Campaign, stdout io.Writer, interr
 	var total campaign.Total
 	for _, saved := range states {
 		total.Add(saved)
+	}
+	hasMissedBug := s.flags.bug != "" && s.found == 0 && signal == nil
+	if total.HasRealViolation() || hasMissedBug {
+		cli.MarkFailed(ctx)
 	}
 
 	report, reportErr := s.saveCampaignReport(&total)
@@ -283,7 +270,7 @@ func (s *search) finish(campaigns []*campaign.Campaign, stdout io.Writer, interr
 	if reportErr != nil {
 		return errors.Join(s.out.Flush(), reportErr)
 	}
-	return s.conclude(&total, report, interruption)
+	return s.conclude(&total, report, signal)
 }
 
 // saveCampaignReport writes the HTML report if the flags name a place for it, and returns the name of the written file.

@@ -139,14 +139,14 @@ func TestPanicIsAFinding(t *testing.T) {
 	if err := s.run(t.Context(), func() {}, campaigns); err != nil || s.runs != flags.plan.Count || len(s.reported) == 0 {
 		t.Fatalf("%d runs, %d findings: %v", s.runs, len(s.reported), err)
 	}
-	if err := s.finish(campaigns, &out, nil); err == nil || !strings.Contains(out.String(), "\nFAIL  NoPanic is violated") {
+	if err := s.finish(t.Context(), campaigns, &out, nil); err == nil || !strings.Contains(out.String(), "\nFAIL  NoPanic is violated") {
 		t.Errorf("%v after\n%s", err, &out)
 	}
 
-	// A signal determines the exit status, but it doesn't hide the failure.
+	// A signal doesn't hide the failure.
 	const signal = cli.ExitStatus(130)
-	err = s.finish(campaigns, &out, signal)
-	if !errors.Is(err, signal) || !strings.Contains(out.String(), "\nFAIL  interrupted; so far, NoPanic is violated") {
+	err = s.finish(t.Context(), campaigns, &out, signal)
+	if !errors.Is(err, cli.ErrCheckFailed) || !strings.Contains(out.String(), "\nFAIL  interrupted; so far, NoPanic is violated") {
 		t.Errorf("%v after\n%s", err, &out)
 	}
 

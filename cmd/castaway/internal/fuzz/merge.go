@@ -27,14 +27,14 @@ func newFuzzMergeCommand() *cobra.Command {
 		Long: `Combine the results of a search that was split with castaway fuzz --shard. Each
 DIR is the --out directory of one shard.
 
-Exit status: 1 if a property was violated. Otherwise, 3 if a shard is missing,
-unfinished, or from another version of Castaway, and 0 if all are complete.`,
+Unless a property was violated, there is no verdict if a shard is missing,
+unfinished, or from another version of Castaway.`,
 		Example: `  castaway fuzz --seeds 20 --shard 0/2 --out shard-0
   castaway fuzz --seeds 20 --shard 1/2 --out shard-1
   castaway fuzz merge shard-0 shard-1 --out all`,
 		Args: cli.ArgCount(1, -1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return separateFailures(cmd, runMerge(cmd, args, outDir, asJSON))
+			return runMerge(cmd, args, outDir, asJSON)
 		},
 	}
 
@@ -48,6 +48,10 @@ func runMerge(cmd *cobra.Command, dirs []string, outDir string, asJSON bool) err
 	total, err := merge(dirs, outDir)
 	if err != nil {
 		return err
+	}
+
+	if total.HasRealViolation() {
+		cli.MarkFailed(cmd.Context())
 	}
 
 	var next []terminal.Step

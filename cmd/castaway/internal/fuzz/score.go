@@ -2,6 +2,7 @@ package fuzz
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"io"
 	"maps"
@@ -94,7 +95,7 @@ func (s *scoreCommand) printTable(cmd *cobra.Command) error {
 			if result.searches == 3 && len(result.runs) == 0 {
 				break
 			}
-			if err := s.searchOnce(&b, uint64(start), &result); err != nil {
+			if err := s.searchOnce(cmd.Context(), &b, uint64(start), &result); err != nil {
 				return err
 			}
 		}
@@ -107,7 +108,7 @@ func (s *scoreCommand) printTable(cmd *cobra.Command) error {
 
 // searchOnce fuzzes with bug b injected, starting from seed and an empty corpus, until b is found or s.limit expires.
 // It adds the measurements to result.
-func (s *scoreCommand) searchOnce(b *bugs.Bug, seed uint64, result *bugScore) error {
+func (s *scoreCommand) searchOnce(ctx context.Context, b *bugs.Bug, seed uint64, result *bugScore) error {
 	result.searches++
 	c := &campaign.Campaign{Profile: generate.Everything, Bug: b.Name, Seed: seed, Shard: campaign.Shard{N: 1}}
 
@@ -118,6 +119,7 @@ func (s *scoreCommand) searchOnce(b *bugs.Bug, seed uint64, result *bugScore) er
 			return err
 		}
 		if found != nil && found.Outcome.IsCastawayBug() {
+			cli.MarkFailed(ctx)
 			return cli.Failure(fmt.Errorf("this run shows a bug in Castaway:\n%s", found.Case.Annotated()))
 		}
 		if found != nil && found.IsCausedBy(b) {

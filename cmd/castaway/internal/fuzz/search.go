@@ -137,6 +137,9 @@ func (s *search) runJob(ctx context.Context, cancel func(), c *campaign.Campaign
 		s.countRun(c.Simulated - before)
 
 		if found != nil && s.acceptFinding(c, found) {
+			if c.Bug == "" || found.Outcome.IsCastawayBug() {
+				cli.MarkFailed(ctx)
+			}
 			if err := s.reportFinding(c, found); err != nil {
 				return err
 			}
@@ -296,7 +299,7 @@ func (s *search) printFinding(f *reportedFinding, shrinkRuns int) error {
 		heading += fmt.Sprintf(" (shard %d/%d, %s to shrink)", f.Shard, f.Shards, english.Count(shrinkRuns, "run"))
 	}
 	if err := s.printScenario(heading+":", f.Scenario); err != nil {
-		return fmt.Errorf("can't write the output: %w", err)
+		return cli.Failure(fmt.Errorf("can't write the output: %w", err))
 	}
 
 	if len(s.reported) > 1 { // the steps for the first finding follow the result

@@ -48,7 +48,7 @@ diagrams, NAME-shrunk.html. Given "-", it writes files only if you pass --save.`
   castaway fuzz shrink commit-old-term --save small.scenario`,
 		Args: cli.ArgCount(1, 1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return separateFailures(cmd, runShrink(cmd, args[0], &flags))
+			return runShrink(cmd, args[0], &flags)
 		},
 	}
 	f := cmd.Flags()

@@ -1,7 +1,6 @@
 package fuzz
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -143,7 +142,7 @@ func (s *search) conclude(t *campaign.Total, report string, interruption error) 
 	}
 	if interruption != nil {
 		text = "interrupted; so far, " + text
-		if !hasViolation { // more runs couldn't undo a violation, so it's labeled as a failure anyway
+		if !hasViolation { // more runs couldn't undo a violation
 			status = interruption
 		}
 	}
@@ -155,8 +154,7 @@ func (s *search) conclude(t *campaign.Total, report string, interruption error) 
 	if report != "" {
 		next = append(next, reportStep(report))
 	}
-	err := s.out.Conclude(status, text, next...)
-	return cmp.Or(interruption, err)
+	return s.out.Conclude(status, text, next...)
 }
 
 func reportStep(path string) terminal.Step {

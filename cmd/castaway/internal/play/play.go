@@ -80,10 +80,7 @@ press Ctrl-C. If you name a scenario, it opens with that run.
 
 ` + cli.ScenarioHelp + `
 
-Guide: docs/learn/playground.md
-
-Exit status: 0 after Ctrl-C or SIGTERM, 1 if the playground can't be served, 2
-for invalid input.`,
+Guide: docs/learn/playground.md`,
 		Example: `  castaway play
 
   # Watch a scenario.

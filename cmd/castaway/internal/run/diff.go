@@ -1,7 +1,6 @@
 package run
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"strings"
@@ -54,7 +53,7 @@ the shorter run and doesn't check either one for violations.
 
 ` + cli.ScenarioHelp + `
 
-Exit status: 0 if the runs are the same, 1 if not, 2 for invalid input.`,
+Runs that differ count as a failure.`,
 		Example: `  # Find the first response that differs once the leader's clock is right.
   castaway fmt lease-reads-and-a-bad-clock | grep -v 'clock S1' > good.scenario
   castaway diff --only responses lease-reads-and-a-bad-clock good.scenario`,
@@ -66,7 +65,7 @@ Exit status: 0 if the runs are the same, 1 if not, 2 for invalid input.`,
 	return cmd
 }
 
-// runDiff implements castaway diff. It returns cli.ErrCheckFailed if the runs differ.
+// runDiff implements castaway diff.
 func runDiff(cmd *cobra.Command, args [2]string, filterName string) error {
 	filter, ok := eventFilters[filterName]
 	if filterName != "" && !ok {
@@ -88,15 +87,15 @@ func runDiff(cmd *cobra.Command, args [2]string, filterName string) error {
 
 	end := min(sources[0].Length(), sources[1].Length())
 	d, differ, err := compare.FirstDifference(worlds[0], worlds[1], filter, end, maxDiffEvents)
+	out := terminal.New(cmd.OutOrStdout())
 	if errors.Is(err, compare.ErrBudget) {
-		return cli.Failure(fmt.Errorf("the first %d events are the same; the rest was not compared: "+
-			"make the runs shorter", int64(maxDiffEvents)))
+		return out.Conclude(cli.ErrUndecided, fmt.Sprintf("the first %d events are the same; "+
+			"the rest was not compared: make the runs shorter", int64(maxDiffEvents)))
 	}
 	if err != nil {
 		return err
 	}
 
-	out := terminal.New(cmd.OutOrStdout())
 	scope := ""
 	if filterName != "" {
 		scope = " (--only " + filterName + ")"
@@ -111,6 +110,7 @@ func runDiff(cmd *cobra.Command, args [2]string, filterName string) error {
 		return out.Flush()
 	}
 
+	cli.MarkFailed(cmd.Context())
 	for i, event := range formatEvents(d) {
 		out.Heading(cli.DisplayName(sources[i].Name))
 		out.Item(terminal.Span{Text: "  "}, terminal.Span{Text: event})
@@ -120,7 +120,7 @@ func runDiff(cmd *cobra.Command, args [2]string, filterName string) error {
 		out.Suggest(terminal.Castaway("To compare only what clients see",
 			"diff", "--only", "responses", sources[0].Name, sources[1].Name))
 	}
-	return cmp.Or(out.Flush(), cli.ErrCheckFailed)
+	return out.Flush()
 }
 
 // formatEvents describes the two events that differ. If shortening them would hide the difference, it returns the parts

@@ -170,6 +170,7 @@ func collect(ctx context.Context, all []*series, finished <-chan []experiment.Ru
 			for i, r := range runs {
 				all[i].runs = append(all[i].runs, r)
 				if hasFailed(r) {
+					cli.MarkFailed(ctx)
 					failures++
 				}
 			}

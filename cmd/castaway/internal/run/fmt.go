@@ -25,10 +25,7 @@ func newFmtCommand() *cobra.Command {
 		Long: `Format scenario files, as gofmt does for Go. Words are separated by one space,
 and times and commands get their standard spelling. Comments, blank lines, and
 the order of lines are kept. FILE can be "-" for standard input or, without -l
-and -w, the name of an example.
-
-Exit status: 0 if all files are valid, 1 if a file can't be written, 2 for
-invalid input.`,
+and -w, the name of an example.`,
 		Example: `  # Copy an example so you can edit it.
   castaway fmt calm > mine.scenario
 

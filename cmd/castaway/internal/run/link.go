@@ -62,9 +62,7 @@ same output as castaway run. You'll get a warning if the run differs from the
 one that was shared, which can happen with links from another Castaway version.
 
 LINK is a URL or just the part starting at "#". Put it in quotes, or pass "-" to
-read it from standard input.
-
-Exit status: 0 if the run passes its checks, 1 if not, 2 for invalid input.`,
+read it from standard input.`,
 		Example: `  castaway open "$(castaway link cas-counter)"
 
   # Turn a link back into a scenario.

@@ -41,9 +41,9 @@ to read it from standard input.
   -          an empty log
   *          an unknown log (only the first question is answered then)
 
-Guide: docs/learn/logs.md
+Logs that can't occur count as a failure.
 
-Exit status: 0 if the logs can occur, 1 if not, 2 for invalid input.`,
+Guide: docs/learn/logs.md`,
 		Example: `  # Figure 8 (c) of the Raft paper.
   castaway logs '1 2 4 @4 | 1 2 | 1 2 | 1 | 1 3'
 
@@ -63,6 +63,10 @@ Exit status: 0 if the logs can occur, 1 if not, 2 for invalid input.`,
 				return p.Conclude(cli.ExitStatus(cli.StatusBug), err.Error())
 			}
 
+			if s.Reason != nil { // the logs can't occur
+				cli.MarkFailed(cmd.Context())
+			}
+
 			switch {
 			case asJSON:
 				err = json.NewEncoder(cmd.OutOrStdout()).Encode(newLogsJSON(s))
@@ -71,14 +75,7 @@ Exit status: 0 if the logs can occur, 1 if not, 2 for invalid input.`,
 			default:
 				printSolution(p, s)
 			}
-			if err := cmp.Or(cli.Failure(err), p.Flush()); err != nil {
-				return err
-			}
-
-			if s.Reason != nil { // the logs can't occur
-				return cli.ErrCheckFailed
-			}
-			return nil
+			return cmp.Or(cli.Failure(err), p.Flush())
 		},
 	}
 	cmd.Flags().BoolVar(&asJSON, "json", false, "print the answers as JSON")

@@ -51,7 +51,7 @@ The output shows the run's faults, leaders, and important requests, followed by
 one line per check. One check is whether the responses were linearizable,
 meaning that a single server could have given them. A "?" marks a check that
 couldn't be made or a fault that didn't happen. The hash in the result
-identifies the run.
+identifies the run. A result that the scenario expects counts as a pass.
 
 A seed is a number that determines all of a run's random choices. With --seeds
 or --for, the scenario runs with many seeds, and the output lists the ones that
@@ -59,12 +59,7 @@ failed. It also shows metrics, such as the time without a leader, measured from
 the scenario's first "mark". A value with ">" is a lower bound because some runs
 ended too early. Press Ctrl-C to see the results so far.
 
-Guide to many runs: docs/test/experiments.md
-
-Exit status: 0 if the run passes, 1 if it fails, 2 for invalid input, and 3 if
-there is no verdict (a checker gave up, no request could be checked, or a fault
-never happened with any of the seeds). A result that the scenario expects counts
-as a pass.`,
+Guide to many runs: docs/test/experiments.md`,
 		Example: `  castaway run cas-counter
 
   # See a known Raft bug violate a safety property.
@@ -180,6 +175,9 @@ func (r *singleRun) execute(cmd *cobra.Command, s *scenario.Scenario) error {
 	progress.Clear()
 	if err != nil {
 		return err
+	}
+	if result.Checks().Status() == check.Failed {
+		cli.MarkFailed(cmd.Context())
 	}
 	if err := p.end(result); err != nil {
 		return err

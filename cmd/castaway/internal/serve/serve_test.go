@@ -179,7 +179,7 @@ func TestServeOnFailingDisk(t *testing.T) {
 
 	_, _ = io.Copy(io.Discard, watch.Body) // it ends too
 	status, log := s.stop()
-	if status != cli.StatusFailed || strings.Count(log, "files: ") != 1 || !strings.Contains(log, dir) {
+	if status != cli.StatusEnvironment || strings.Count(log, "files: ") != 1 || !strings.Contains(log, dir) {
 		t.Errorf("exit status %d: %s", status, log)
 	}
 }
