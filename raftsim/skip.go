@@ -92,14 +92,20 @@ func markPartial(skips []Skip) {
 
 // unfinishedChanges returns the membership changes that the operator is still working on or hasn't begun.
 func (w *World) unfinishedChanges() (skips []Skip) {
-	members := w.safety.Config()
+	if len(w.operator.changes) == 0 {
+		return nil
+	}
+
+	members, newest := w.safety.Config(), w.newestConfig()
+	isUnderway := members.Joint() || len(members.Promoting)+len(members.Removing) > 0 ||
+		newest.Joint() || !slices.Equal(newest.Members(), members.Members())
 	for i, change := range w.operator.changes {
 		if i == 0 && w.isChangeComplete(change) { // the operator hasn't noticed yet
 			continue
 		}
 
 		skip := origin{action: change, at: w.now}.because("this never happened", nil)
-		if isUnderway := members.Joint() || len(members.Promoting)+len(members.Removing) > 0; i == 0 && isUnderway {
+		if i == 0 && isUnderway {
 			skip.IsPartial = true
 			skip.Reason = "this began but never finished"
 		}

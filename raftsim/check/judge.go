@@ -33,14 +33,14 @@ const StoppedAtViolation = "checking stopped at the first violation"
 func Judge(f *Facts) List {
 	checks := slices.Concat(f.judgeCluster(), List{f.judgeLinearizability()}, f.judgeGuarantees())
 	checks = append(checks, f.judgeRequests()...)
+	for i := range f.Skips {
+		checks = append(checks, judgeSkip(&f.Skips[i]))
+	}
+
 	if checks.Failure() != nil { // a violation is a verdict, however much else was left unchecked
 		for i := range checks {
 			checks[i].Need = Optional
 		}
-	}
-
-	for i := range f.Skips {
-		checks = append(checks, judgeSkip(&f.Skips[i]))
 	}
 	return checks
 }
@@ -212,7 +212,8 @@ func judgeSkip(s *raftsim.Skip) Check {
 	subject := s.Scheduled()
 	c := Check{Kind: OfAction, Subject: subject, Reason: s.Reason, Skip: s, Text: subject + ": " + s.Reason}
 	if !s.IsPartial {
-		c.Need = InSomeOfMany
+		c.Need = InSomeRun
+		c.Summary = c.Text
 	}
 	return c
 }

@@ -52,13 +52,16 @@ type Need uint8
 const (
 	// Optional means that the check doesn't affect the verdict.
 	Optional Need = iota
-	// InSomeOfMany lets a single run pass without the check, but not a whole series of runs.
-	InSomeOfMany
-	// InSomeRun requires the check in a single run, and in at least one run of a series.
+	// InSomeRun requires the check in at least one of the runs, however many there are.
 	InSomeRun
 	// InEveryRun is for a check whose absence may hide a failure.
 	InEveryRun
 )
+
+// isUnmet reports whether there is no verdict if the check is missing in that many of all runs.
+func (n Need) isUnmet(missing, runs int) bool {
+	return (n == InEveryRun && missing > 0) || (n == InSomeRun && missing == runs)
+}
 
 // String returns the check as a line that begins with "ok", "FAIL", or "?".
 func (c Check) String() string { return fmt.Sprintf("%-4s  %s", c.Result.Mark(), c.Text) }
@@ -73,7 +76,7 @@ func (c Check) Conclusion() string {
 
 func (c Check) hasFailed() bool { return c.Result == linearize.Violated }
 
-func (c Check) preventsVerdict() bool { return c.Result == linearize.NotChecked && c.Need >= InSomeRun }
+func (c Check) preventsVerdict() bool { return c.Result == linearize.NotChecked && c.Need.isUnmet(1, 1) }
 
 // List holds all checks of a run. Every output format renders the same list, so they can't disagree.
 type List []Check
@@ -111,7 +114,10 @@ func (l List) Deciding() Check {
 	if c := l.Failure(); c != nil {
 		return *c
 	}
-	for _, decides := range []func(Check) bool{Check.preventsVerdict, func(c Check) bool { return c.Summary != "" }} {
+
+	mayHideFailure := func(c Check) bool { return c.preventsVerdict() && c.Need == InEveryRun }
+	hasSummary := func(c Check) bool { return c.Summary != "" }
+	for _, decides := range []func(Check) bool{mayHideFailure, Check.preventsVerdict, hasSummary} {
 		if i := slices.IndexFunc(l, decides); i >= 0 {
 			return l[i]
 		}

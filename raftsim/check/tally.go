@@ -12,6 +12,7 @@ import (
 type Gap struct {
 	// Key is the same for this gap in every run, even if its time or its reason differs.
 	Key  string
+	Kind Kind
 	Text string
 	Need Need
 }
@@ -21,7 +22,7 @@ func (l List) Gaps() (gaps []Gap) {
 	for _, c := range l {
 		needsNoHistory := c.Subject == Linearizability && c.Need == Optional // as in an experiment about elections
 		if c.Result == linearize.NotChecked && !c.IsRoutine && !needsNoHistory {
-			gaps = append(gaps, Gap{c.key(), c.Text, c.Need})
+			gaps = append(gaps, Gap{c.key(), c.Kind, c.Text, c.Need})
 		}
 	}
 	return gaps
@@ -85,9 +86,7 @@ func (t *Tally) Add(seed uint64, gaps []Gap) {
 // Missing returns the first gap that leaves the runs without a verdict, or nil if there is none.
 func (t *Tally) Missing() *GapGroup {
 	for i, g := range t.Groups {
-		isInAll := len(g.Seeds) == t.runs
-		isNeeded := g.Need == InSomeRun || (g.Need == InSomeOfMany && t.runs > 1)
-		if g.Need == InEveryRun || (isInAll && isNeeded) {
+		if g.Need.isUnmet(len(g.Seeds), t.runs) {
 			return &t.Groups[i]
 		}
 	}

@@ -22,6 +22,12 @@ func (r *Result) Checks() check.List {
 	if r.scenario != nil {
 		checks = append(checks, r.scenario.TypographyChecks()...)
 	}
+	if r.isIdle() {
+		const text = "nothing was tested, because the scenario has no request, action, or expectation"
+		checks = append(checks, check.Check{
+			Kind: check.OfOther, Subject: "scenario", Need: check.InSomeRun, Reason: text, Text: text, Summary: text,
+		})
+	}
 	for _, g := range r.Goals {
 		c := check.Check{Kind: check.OfGoal, Subject: g.Text, Text: g.String()}
 		if g.Reached {
@@ -30,6 +36,12 @@ func (r *Result) Checks() check.List {
 		checks = append(checks, c)
 	}
 	return slices.Concat(checks, r.ExpectationChecks(), r.addedChecks)
+}
+
+// isIdle reports whether the scenario only lets a cluster run, and nothing has gone wrong.
+func (r *Result) isIdle() bool {
+	return r.scenario != nil && !r.facts.HasRequests && r.judged.Failure() == nil &&
+		len(r.scenario.config.Schedule)+len(r.Expectations) == 0
 }
 
 // AddCheck adds a check that the caller has made, such as a comparison with another run. If its result is Violated, the
@@ -51,6 +63,11 @@ func (r *Result) applyExpectations(c check.Check) check.Check {
 	case c.Skip != nil && r.expectsSkip(c.Skip):
 		c.Result = linearize.Holds
 		c.Text += ", as expected"
+		c.Summary = ""
+	case c.Skip != nil && c.Need == check.InSomeRun:
+		if count := formatSkipCount(c.Skip); count != "" {
+			c.Detail = fmt.Sprintf(`if that's intended, add "expect count %s"`, count)
+		}
 	case c.Need == check.InEveryRun && r.allowsVerdict(), c.Need == check.InSomeRun && r.expectsNoResponses():
 		c.Need = check.Optional
 		c.Summary += ", as expected"
@@ -115,6 +132,20 @@ func (r *Result) expectsSkip(s *raftsim.Skip) bool {
 	})
 }
 
+// formatSkipCount returns the arguments of an `expect count` that satisfies expectsSkip, or "" if there are none.
+func formatSkipCount(s *raftsim.Skip) string {
+	if s.Event != nil {
+		return s.Event.Kind.String() + " 1.."
+	}
+	switch a := s.Action.(type) {
+	case action.Reconfigure:
+		return trace.ReconfigureBlocked.String() + " 0.."
+	case action.When:
+		return a.Pattern.String() + " 0.."
+	}
+	return ""
+}
+
 // expectsNoResponses reports whether an expectation that holds is about the outcomes of requests. The scenario's author
 // then knows that none of them can be checked.
 func (r *Result) expectsNoResponses() bool {
@@ -168,15 +199,17 @@ func (r *Result) judgeExpectation(e Expectation) check.Check {
 	}
 
 	expectsLinearizable := e.keyword == "verdict" && e.argument == linearize.Linearizable.String()
+	history := r.judged.Deciding()
+	isHistoryUnchecked := history.Subject == check.Linearizability && history.Need != check.Optional
 	switch {
-	case e.isUnchecked && r.judged.Status() == check.NoVerdict: // otherwise, the scenario is at fault, and it fails
+	case e.isUnchecked && isHistoryUnchecked: // otherwise, the scenario is at fault, and it fails
 		c.Result = linearize.NotChecked
 		c.Need = check.InEveryRun
 		c.Summary = e.Failure()
 	case !e.Holds:
 		c.Result = linearize.Violated
 		c.Summary = e.Failure()
-	case expectsLinearizable && r.judged.Deciding().Need == check.InSomeRun:
+	case expectsLinearizable && isHistoryUnchecked && history.Need == check.InSomeRun:
 		c.Result = linearize.NotChecked
 		c.Text = e.Text + ": nothing is violated, but " + linearize.NothingToCheck
 	}

@@ -87,7 +87,7 @@ func TestExamplesUnderOtherSeeds(t *testing.T) {
 			continue
 		}
 		for seed := range depth.Seeds(1, 5) {
-			if r, _ := run(t, mustRead(t, text).WithSeed(1000+seed).String()); !r.OK() {
+			if r, _ := run(t, mustRead(t, text).WithSeed(1000+seed).String()); r.Checks().Failure() != nil {
 				t.Errorf("%s with seed %d:\n%v", name, 1000+seed, r)
 			}
 		}

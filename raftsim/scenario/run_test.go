@@ -44,7 +44,7 @@ func TestCASCounterExample(t *testing.T) {
 // The result names actions whose event never happened.
 func TestNeverHappened(t *testing.T) {
 	_, output := run(t, "castaway 1\nat 1s when becomes-leader at S2 times 9 crash leader\nat 1s when timer-fired heal\nrun 3s\n")
-	if !strings.Contains(output, "when becomes-leader at S2 times 9 crash leader: this never happened") || strings.Count(output, "never happened") != 1 {
+	if !strings.Contains(output, "when becomes-leader at S2 times 9 crash leader: this never happened") || strings.Contains(output, "heal: this never") {
 		t.Error(output)
 	}
 }

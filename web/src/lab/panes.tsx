@@ -76,7 +76,9 @@ function VerdictButton({ player }: { player: Player }) {
   const { result, operations, serializableReads, staleReads, cause, harm, crossCheck, excusedBy } = verdict;
   const property = (harm ?? cause)?.property;
   const isEmpty = result === "linearizable" && verdict.isEmpty;
-  const [tone, icon] = signs[isEmpty ? "undecided" : result];
+  // As in `castaway run`, a run hasn't passed if it has skipped an action.
+  const isUntested = isEmpty || (result === "linearizable" && verdict.numSkipped > 0);
+  const [tone, icon] = signs[isUntested ? "undecided" : result];
 
   let text = isEmpty ? "No requests to check yet" : result === "linearizable" ? "Linearizable" : "Undecided";
   if (property)

@@ -18,6 +18,13 @@ import (
 
 func hasFailed(r experiment.Run) bool { return r.Failure != "" }
 
+// hasHeld reports whether r has passed, or lacks only a fault that another run can supply.
+func hasHeld(r experiment.Run) bool {
+	return !hasFailed(r) && !slices.ContainsFunc(r.Gaps, func(g check.Gap) bool {
+		return g.Need != check.Optional && g.Kind != check.OfAction
+	})
+}
+
 // runGroup holds the runs of one variant that have something in common, such as the reason why they failed.
 type runGroup struct {
 	variant *series
@@ -83,7 +90,7 @@ func (r *results) printOrdinaryPasses(out *terminal.Printer) {
 	settled := 0 // the runs that have also passed the check of liveness
 	for _, v := range r.all {
 		for _, run := range v.runs {
-			if run.Status != check.Passed || run.Expected != "" {
+			if !hasHeld(run) || run.Expected != "" {
 				continue
 			}
 			coverage.Add(run.Coverage)
@@ -98,7 +105,7 @@ func (r *results) printOrdinaryPasses(out *terminal.Printer) {
 	}
 
 	scope := "in " + english.Count(passed, "run") + ", "
-	if r.count(func(run experiment.Run) bool { return run.Status != check.Passed }) > 0 {
+	if r.count(func(run experiment.Run) bool { return !hasHeld(run) }) > 0 {
 		scope = fmt.Sprintf("in the %s that passed, ", english.Count(passed, "run"))
 	}
 	safety := scope + check.SafetyProperties + " and all expectations"
