@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
+	"github.com/castaway-kv/castaway/cmd/castaway/internal/grade/intake"
 	"github.com/castaway-kv/castaway/raftsim/rule"
 	"github.com/castaway-kv/castaway/teach/exercises"
 	"github.com/castaway-kv/castaway/teach/lessons"
@@ -17,24 +18,23 @@ type assignment interface {
 	// goals returns the number of goals that a student can reach.
 	goals() int
 	grade(s submission) result
+	// link returns the playground's page and the URL fragment that open the task. A task without seeds ignores seed.
+	link(seed uint64) (page, fragment string, err error)
 }
 
 // seededAssignment is an assignment that can differ from student to student.
 type seededAssignment interface {
-	assignment
 	// commonSeed returns the seed that everybody gets without --seed-from-id.
 	commonSeed() uint64
 	// studentSeed returns the seed that a student gets with --seed-from-id.
 	studentSeed(id string) (uint64, error)
-	// link returns the playground's page and the URL fragment that open the task.
-	link(seed uint64) (page, fragment string, err error)
 }
 
 // submission is everything readable that one student handed in.
 type submission struct {
-	documents []document
-	// links are the links in those documents.
-	links []foundLink
+	intake.Submission
+	// links are the links in all of the documents.
+	links []intake.Link
 	seeds seedCheck
 }
 
@@ -44,7 +44,7 @@ func openAssignment(nameOrPath string, stderr io.Writer) (assignment, error) {
 	case ".scenario":
 		return openScenario(nameOrPath, stderr)
 	case ".task":
-		source, err := cli.ReadText(nameOrPath, nil, maxSubmissionBytes)
+		source, err := cli.ReadText(nameOrPath, nil, intake.MaxSubmissionBytes)
 		if err != nil {
 			return nil, err
 		}

@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
+	"github.com/castaway-kv/castaway/cmd/castaway/internal/grade/intake"
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/terminal"
 	"github.com/castaway-kv/castaway/internal/text/escape"
 )
@@ -19,13 +20,7 @@ func Commands() []*cobra.Command { return []*cobra.Command{newGradeCommand(), ne
 type options struct {
 	seedFromID, links bool
 	base              string
-	columns           columnFlags
-}
-
-// columnFlags holds the headings or numbers of the columns that the teacher has chosen in a table.
-type columnFlags struct {
-	id      string
-	answers []string
+	intake.Options
 }
 
 func newGradeCommand() *cobra.Command {
@@ -56,26 +51,34 @@ LESSON is the assignment, which can be any of these:
       Students mark who can win an election and which entries are safe (one goal
       each), then submit the page's link.
 
-SUBMISSION is one student's file, or a directory with a file or folder for each
-student. The name of that file or folder is the student's ID. You can also pass
-a form's CSV export, which needs a column with a heading such as "ID", "Student
-ID", or "Email".
+SUBMISSION is one student's file, a directory with a file or folder named after
+each student's ID, or a form's CSV export. If it's unclear which columns to
+read, or whether a folder is a student or a section, the command prints no
+grades and names the flag that settles it.
 
-If a student submits several answers, the best one counts (except for "logs",
-where that would reward guessing). If a submission can't be read or might be
-somebody else's, the "all" column says "review".
+The "all" column says "yes" if the student reached every goal, "no" for a wrong
+answer, "missing" if there's no answer, and "review" if the submission can't be
+read or might be somebody else's. If a student submits several answers, the best
+one counts (except for "logs", where that would reward guessing).
 
-Guide: docs/teach/homework.md
+Wrong answers don't affect the exit status.
 
-Exit status: 0 if every student has a row, 1 if the results can't be written, 2
-for invalid input.`,
+Guide: docs/teach/homework.md`,
 		Example: `  # Grade lesson 7.
   castaway grade 7 submissions/ > results.csv
 
   # Give each student a link with their own seed, then grade with those seeds.
   castaway grade 7 --seed-from-id --links --base https://example.org/lessons.html anna ben
-  castaway grade 7 --seed-from-id submissions/ > results.csv`,
-		Args: cli.ArgCount(2, -1),
+  castaway grade 7 --seed-from-id submissions/ > results.csv
+
+  # Grade a form's export, naming its columns.
+  castaway grade 7 --id-column Email --answer-column Link form.csv`,
+		Args: func(cmd *cobra.Command, args []string) error {
+			if o.links {
+				return cli.ArgCount(1, -1)(cmd, args)
+			}
+			return cli.ArgCount(2, -1)(cmd, args)
+		},
 		RunE: func(cmd *cobra.Command, args []string) error {
 			task, err := openAssignment(args[0], cmd.ErrOrStderr())
 			if err != nil {
@@ -90,11 +93,14 @@ for invalid input.`,
 	}
 	cmd.Flags().BoolVar(&o.seedFromID, "seed-from-id", false,
 		"derive each student's seed from their ID; a copied solution may still work with another seed")
-	cmd.Flags().StringVar(&o.columns.id, "id-column", "",
-		"`heading` of the table's ID column, or its number if the table has no headings")
-	cmd.Flags().StringArrayVar(&o.columns.answers, "answer-column", nil,
-		"grade only the column with this `heading` or number; repeat the flag for several columns")
-	cmd.Flags().BoolVar(&o.links, "links", false, "instead of grading, print the lesson's link for each given ID")
+	cmd.Flags().StringVar(&o.IDColumn, "id-column", "",
+		"`heading` of the table's ID column, or its number")
+	cmd.Flags().StringArrayVar(&o.AnswerColumns, "answer-column", nil,
+		"`heading` of the table's answer column, or its number; repeat the flag for several columns")
+	cmd.Flags().StringVar(&o.Folders, "folders", "",
+		"`kind` of the folders: students (each is one student's work) or sections (each contains several students)")
+	cmd.Flags().BoolVar(&o.links, "links", false,
+		"instead of grading, print the task's link for each given ID, or one link for all students")
 	cmd.Flags().StringVar(&o.base, "base", "", "`URL` of the playground for --links, such as https://example.org/")
 	return cmd
 }
@@ -103,18 +109,21 @@ for invalid input.`,
 func (o options) run(task assignment, args []string) (*report, error) {
 	seeded, hasSeed := task.(seededAssignment)
 	switch {
-	case !hasSeed && (o.seedFromID || o.links):
-		return nil, errors.New(
-			"an exercise has no seed: omit --seed-from-id and --links, and give everyone its page's URL")
+	case !hasSeed && o.seedFromID:
+		return nil, errors.New("this task has no seed, so it's the same for all students: omit --seed-from-id")
 	case o.links:
-		return taskLinks(seeded, args, o)
+		return taskLinks(task, args, o)
 	}
 
-	c, err := collectClass(args, o.columns)
+	c, err := intake.Collect(args, o.Options)
 	if err != nil {
 		return nil, err
 	}
-	return gradeClass(task, c, newSeedIndex(seeded, c.students, o.seedFromID))
+	seeds := newSeedIndex(seeded, c.Students, o.seedFromID)
+	if err := c.CheckFolders(seeds.hasOwnSeed); err != nil {
+		return nil, err
+	}
+	return gradeClass(task, c, seeds)
 }
 
 // report is the output of castaway grade. It's complete before any of it is printed, so that a refusal never leaves

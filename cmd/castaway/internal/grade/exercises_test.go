@@ -35,11 +35,11 @@ func TestGradeExercise(t *testing.T) {
 	const want = `id,goals,all,hash,seed,reason
 anna,1,yes,,,"All 4,506 schedules pass. We tried every order of the requests, with no faults. The fix also holds from 1 other starting state."
 ben,0,no,,,"774 of 924 schedules fail. An update is lost. B added 1 to the 98 it had read, but ` + "`n`" + ` was already 99. Both clients were told they had succeeded."
-cleo,0,no,,,it contains no answer
-dan,1,yes,,,"All 4,506 schedules pass. We tried every order of the requests, with no faults. The fix also holds from 1 other starting state."
+cleo,0,missing,,,it contains no answer
+dan,1,yes,,,"All 4,506 schedules pass. We tried every order of the requests, with no faults. The fix also holds from 1 other starting state. | merged from dan/aba.answer, dan/counter.txt"
 eve,0,no,,,"eve.answer:2:1: a transaction can't set variables: write only the request, such as get n"
 fay,0,review,,,"fay.answer:1:1: not an answer: expected ""txn"" and the name of a transaction"
-gus,0,no,,,"All 2,704,156 schedules fail. A’s transaction should have succeeded. Nobody had changed ` + "`n`" + ` since A read it."
+gus,0,no,,,"All 2,704,156 schedules fail. A’s transaction should have succeeded. Nobody had changed ` + "`n`" + ` since A read it. | merged from gus/counter.txt, gus/leader.answer"
 `
 
 	source, err := outputOf(newExercisesCommand(), "counter")
@@ -49,7 +49,8 @@ gus,0,no,,,"All 2,704,156 schedules fail. A’s transaction should have succeede
 	}
 
 	for _, exercise := range []string{"counter", file} {
-		if got, err := outputOf(newGradeCommand(), exercise, dir); got != want || err != nil {
+		got, err := outputOf(newGradeCommand(), exercise, "--folders", "students", dir)
+		if got != want || err != nil {
 			t.Errorf("%s: error %v, output\n%s\nwant\n%s", exercise, err, got, want)
 		}
 	}

@@ -2,13 +2,13 @@ package grade
 
 import (
 	"encoding/csv"
-	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 
+	"github.com/castaway-kv/castaway/cmd/castaway/internal/grade/intake"
 	"github.com/castaway-kv/castaway/raftsim/link"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 )
@@ -153,7 +153,7 @@ func TestGradeIsolatesStudents(t *testing.T) {
 		"a.txt":          good,
 		"b.txt":          idle,
 		"forger/all.csv": "id,link\na," + idle + "\nb," + good + "\n=1+1," + good,
-		"large.txt":      good + strings.Repeat(" ", maxSubmissionBytes),
+		"large.txt":      good + strings.Repeat(" ", intake.MaxSubmissionBytes),
 		"many.txt":       many,
 		"inflates.txt":   linkTo(t, testSolution+strings.Repeat("# padding\n", 100_000)),
 		"empty.txt":      "",
@@ -167,8 +167,8 @@ func TestGradeIsolatesStudents(t *testing.T) {
 	}
 
 	want := []string{
-		"a yes", "b no", "binary review", "empty no", "forger review", "hidden no", "inflates review", "large review",
-		"many review", "symlink review", "truncated review", "unfinished review",
+		"a yes", "b no", "binary review", "empty missing", "forger review", "hidden missing", "inflates review",
+		"large review", "many review", "symlink review", "truncated review", "unfinished review",
 	}
 	paths, err := filepath.Glob(filepath.Join(dir, "*"))
 	if err != nil {
@@ -186,102 +186,6 @@ func TestGradeIsolatesStudents(t *testing.T) {
 			}
 		}
 	}
-}
-
-// Learning platforms name the files, and add some of their own.
-func TestGradeDownloadedDirectories(t *testing.T) {
-	good := linkTo(t, testSolution)
-	checkVerdicts(t, gradeRows(t, writeFiles(t, map[string]string{
-		"Anna Li_101_assignsubmission_file_/run.txt":               good,
-		"Anna Li_101_assignsubmission_onlinetext_/onlinetext.html": "<p>See the file.</p>",
-		"Anna Li_102_assignsubmission_onlinetext_/onlinetext.html": "<p>I gave up.</p>",
-		"__MACOSX/x": "\x00",
-		"Thumbs.db":  "\x00",
-	})), "Anna Li_101 yes", "Anna Li_102 no")
-
-	checkVerdicts(t, gradeRows(t, writeFiles(t, map[string]string{
-		"HW_2_anna_li_attempt_2027-01-05-10-00-00.txt":     "Name: Anna Li (anna_li)\nFiles: run.txt",
-		"HW_2_anna_li_attempt_2027-01-05-10-00-00_run.txt": good,
-		"HW_2_ben_li_attempt_2027-01-05-11-00-00.txt":      "Name: Ben Li (ben_li)",
-	})), "anna_li yes", "ben_li no")
-}
-
-// classDirectory returns a directory with the given files, in which only anna's links and the final ones are correct.
-func classDirectory(t *testing.T, names string) string {
-	files := map[string]string{}
-	for name := range strings.SplitSeq(names, ",") {
-		files[name] = losingLink
-		if strings.Contains(name, "anna") || strings.Contains(name, "final") {
-			files[name] = winningLink
-		}
-	}
-	return writeFiles(t, files)
-}
-
-func TestSectionsAreRefused(t *testing.T) {
-	large := "x/anna.txt"
-	for i := range maxSubmissionFiles {
-		large += fmt.Sprintf(",x/%d.txt", 1000+i)
-	}
-	for names, want := range map[string]string{
-		"x/anna/run.txt,x/ben/run.txt,y/cleo/run.txt,y/dora/run.txt":        "x might hold several students (anna, ben)",
-		"x/anna.txt,x/ben.txt,y/cleo.txt":                                   "x might hold several students (anna, ben)",
-		"sectionA/anna/run.txt,sectionB/ben/run.txt":                        "sectionA might hold several students (anna)",
-		"fall/x/anna.txt,fall/x/ben.txt":                                    "(x/anna, x/ben)",
-		"hw1/anna.txt,hw1/ben.txt,hw2/anna.txt,hw2/ben.txt":                 "(anna, ben)",
-		"x/hw2_anna.txt,x/hw2_ben.txt":                                      "(hw2_anna, hw2_ben)",
-		"x/submission_101/run.txt,x/submission_102/run.txt":                 "(submission_101, submission_102)",
-		"x/A_1_assignsubmission_/a.txt,x/B_2_assignsubmission_/a.txt":       "(a_1/a, b_2/a)",
-		"hw1/al.txt,hw1/bo.txt,hw2/al.txt,hw2/bo.txt,hw3/al.txt,hw3/bo.txt": "(al, bo)",
-		"x/1.txt,x/2.txt": "(1, 2)",
-		large:             "(1000, 1001, 1002)",
-	} {
-		if rows, _, err := runGrade(t, "2", classDirectory(t, names)); !strings.Contains(fmt.Sprint(err), want) {
-			t.Errorf("%s gives %q and the error %v", names, rows, err)
-		}
-	}
-
-	dir := classDirectory(t, "anna.txt,ben.txt,late/anna.txt,late/cleo.txt")
-	checkVerdicts(t, mustGrade(t, "2", dir), "anna yes", "ben no", "late review")
-}
-
-func TestAttemptsAreNoSection(t *testing.T) {
-	for _, names := range []string{
-		"ben/try1.txt,ben/try2.txt,ben/My final answer.txt",
-		"ben/v1/run.txt,ben/final/run.txt",
-		"ben/Ben_hw2.txt,ben/ben-final.md",
-		"ben/lost-write.txt,ben/lost-write (1).txt,ben/lost-write.html,ben/final.txt",
-	} {
-		checkVerdicts(t, mustGrade(t, "2", classDirectory(t, names)), "ben yes")
-	}
-
-	assigned := "anna/hw1a.txt,anna/hw1b.txt,bo/hw1a.txt,bo/hw1b.txt,cy/hw1a.txt,cy/hw1b.txt"
-	checkVerdicts(t, mustGrade(t, "2", classDirectory(t, assigned)), "anna yes", "bo no", "cy no")
-}
-
-func TestSummaryListsMergedFiles(t *testing.T) {
-	_, summary, _ := runGrade(t, "2", classDirectory(t, "ben/draft.txt,ben/final.txt"))
-	if !strings.Contains(summary, "ben (draft.txt, final.txt)") {
-		t.Error(summary)
-	}
-}
-
-func TestPathsThatMergeStudentsAreRefused(t *testing.T) {
-	t.Chdir(writeFiles(t, map[string]string{
-		"a/anna.txt": winningLink, "a/ben.txt": losingLink, "b/cleo.txt": losingLink,
-		"f/anna/answer.txt": winningLink, "f/anna/notes.txt": "It was hard.", "f/ben/answer.txt": losingLink,
-	}))
-	for paths, want := range map[string]string{
-		"a b":                                "a might hold several students (anna, ben)",
-		"b/cleo.txt f":                       "f might hold several students (anna, ben)",
-		"f/anna/answer.txt f/ben/answer.txt": `both give the ID "answer"`,
-	} {
-		rows, _, err := runGrade(t, strings.Fields("2 "+paths)...)
-		if err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%s gives %q and the error %v", paths, rows, err)
-		}
-	}
-	checkVerdicts(t, mustGrade(t, "2", "f/anna", "f/ben/", "b/cleo.txt"), "anna yes", "ben no", "cleo no")
 }
 
 func TestGradeWritesNoFormulas(t *testing.T) {

@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/castaway-kv/castaway/cmd/castaway/internal/grade/intake"
 	"github.com/castaway-kv/castaway/raftsim/link"
 	"github.com/castaway-kv/castaway/teach/lessons"
 	"github.com/castaway-kv/castaway/teach/level"
@@ -34,7 +35,7 @@ func (levelAssignment) commonSeed() uint64 { return 1 }
 //nolint:unparam // required by seededAssignment
 func (levelAssignment) studentSeed(id string) (uint64, error) { return lessons.SeedFor(id), nil }
 
-//nolint:unparam // required by seededAssignment
+//nolint:unparam // required by assignment
 func (a levelAssignment) link(seed uint64) (page, fragment string, err error) {
 	return "lessons.html", fmt.Sprintf("#lessons/%s&homework=%d", a.lesson, seed), nil
 }
@@ -57,17 +58,27 @@ func (a levelAssignment) grade(s submission) result {
 	})
 }
 
+var lessonPattern = intake.LazyRegexp(`([0-9]+-[a-z-]+)&homework=`)
+
+// lessonOf returns the name of the Raft lesson that a is for, or "".
+func lessonOf(a intake.Address) string {
+	if m := lessonPattern().FindStringSubmatch(string(a)); m != nil {
+		return m[1]
+	}
+	return ""
+}
+
 // movesPattern matches moves such as crash-S1.read-Bob-S3, without the punctuation of a sentence around the link.
-var movesPattern = lazyRegexp(`^[[:alnum:]]+(?:[._-][[:alnum:]]+)*`)
+var movesPattern = intake.LazyRegexp(`^[[:alnum:]]+(?:[._-][[:alnum:]]+)*`)
 
 // gradeMoves grades a link from a lesson's page.
-func (a levelAssignment) gradeMoves(l address, seeds seedCheck) result {
-	seed, hasSeed := l.homeworkSeed()
-	moves := movesPattern().FindString(l.param("moves"))
+func (a levelAssignment) gradeMoves(l intake.Address, seeds seedCheck) result {
+	seed, hasSeed := homeworkSeed(l)
+	moves := movesPattern().FindString(l.Param("moves"))
 	switch {
-	case l.lesson() != a.lesson || !hasSeed:
+	case lessonOf(l) != a.lesson || !hasSeed || seed.IsBalanced:
 		return wrongLesson(l)
-	case l.isBlankTask():
+	case l.IsBlankTask():
 		return result{reason: `the link has no moves: the student must copy it from the box "Hand in this link"`}
 	}
 
@@ -75,16 +86,16 @@ func (a levelAssignment) gradeMoves(l address, seeds seedCheck) result {
 	if err != nil {
 		return damaged("the link is damaged or incomplete: " + err.Error())
 	}
-	return levelResult(grade, seed, seeds)
+	return levelResult(grade, seed.Number, seeds)
 }
 
 // wrongLesson is the result of a link with moves that isn't for this assignment.
-func wrongLesson(l address) result {
-	seed, hasSeed := l.homeworkSeed()
-	if _, err := lessons.Find(l.lesson()); err != nil || !hasSeed {
+func wrongLesson(l intake.Address) result {
+	seed, hasSeed := homeworkSeed(l)
+	if _, err := lessons.Find(lessonOf(l)); err != nil || !hasSeed || seed.IsBalanced {
 		return damaged(link.ErrDamaged.Error())
 	}
-	return result{seed: strconv.FormatUint(seed, 10), reason: "the link is for lesson " + l.lesson()}
+	return result{seed: seed.String(), reason: "the link is for lesson " + lessonOf(l)}
 }
 
 func levelResult(grade level.Grade, seed uint64, seeds seedCheck) result {

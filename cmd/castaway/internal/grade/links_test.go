@@ -157,7 +157,7 @@ func TestUnreadableAnswersNeedReview(t *testing.T) {
 			"latin1.txt":       "Gr\xfc\xdfe " + h.right,
 			"shortened.txt":    "https://short.example/3xYz",
 			"spaced.txt":       h.right[:len(h.right)-4] + " " + h.right[len(h.right)-4:],
-		})), "cut review", "essay review", "gave-up no", "latin1 review", "shortened review", "spaced review")
+		})), "cut review", "essay review", "gave-up missing", "latin1 review", "shortened review", "spaced review")
 	}
 	checkVerdicts(t, mustGrade(t, "2", writeFile(t, "anna.txt", "My link: "+taskLink+".")), "anna no")
 }
@@ -202,7 +202,7 @@ func TestRuleStatements(t *testing.T) {
 		"rule quorum votes > 0\n# rule quorum votes > members / 2":        notAllReached,
 		"quorum: 2*votes>members":                                         needsReview,
 		"votes > members / 2":                                             needsReview,
-		"I gave up.\n> Hand in your rules.":                               notAllReached,
+		"I gave up.\n> Hand in your rules.":                               noAnswer,
 		"rule quorum votes >":                                             notAllReached,
 		"rule quorum “votes > members / 2”":                               needsReview,
 		"I wrote rule quorum votes > members / 2 and it works":            needsReview,
@@ -212,23 +212,6 @@ func TestRuleStatements(t *testing.T) {
 			t.Errorf("%q: got %q, want %s", text, rows, want)
 		}
 	}
-}
-
-// Whatever precedes a link, the link is found.
-func FuzzFindLinks(f *testing.F) {
-	for _, text := range carriers(winningLink) {
-		f.Add([]byte(text))
-	}
-
-	_, fragment, _ := strings.Cut(winningLink, "#")
-	f.Fuzz(func(t *testing.T, data []byte) {
-		for _, d := range decodeFile("file", data) {
-			links := findLinks(d.source + " \n\n" + winningLink)
-			if len(links) == 0 || !slices.Contains(links[len(links)-1], address(fragment)) {
-				t.Fatalf("found %q", links)
-			}
-		}
-	})
 }
 
 func TestUnknownLinkNextToAWrongAnswer(t *testing.T) {

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/castaway-kv/castaway/cmd/castaway/internal/grade/intake"
 	"github.com/castaway-kv/castaway/raftsim/link"
 	"github.com/castaway-kv/castaway/teach/lessons"
 	"github.com/castaway-kv/castaway/teach/logtable"
@@ -18,7 +19,7 @@ func (logsAssignment) commonSeed() uint64 { return 1 }
 //nolint:unparam // required by seededAssignment
 func (logsAssignment) studentSeed(id string) (uint64, error) { return lessons.SeedFor(id), nil }
 
-//nolint:unparam // required by seededAssignment
+//nolint:unparam // required by assignment
 func (logsAssignment) link(seed uint64) (page, fragment string, err error) {
 	return "logs.html", fmt.Sprint("#logs/homework=", logtable.Seed{Number: seed, IsBalanced: true}), nil
 }
@@ -31,19 +32,16 @@ type logsAnswer struct {
 }
 
 var (
-	// logsSeedPattern is like seedPattern, but also matches the seeds that select the balanced generator.
-	logsSeedPattern = lazyRegexp(`^(` + logtable.BalancedPrefix + `?[0-9]{1,9})(?:$|[^[:alnum:]])`)
-	winnersPattern  = lazyRegexp(`^[0-9](?:\.[0-9])*$`)
-	safePattern     = lazyRegexp(`^[0-9](?:$|[^0-9])`)
+	winnersPattern = intake.LazyRegexp(`^[0-9](?:\.[0-9])*$`)
+	safePattern    = intake.LazyRegexp(`^[0-9](?:$|[^0-9])`)
 )
 
-func parseLogsAnswer(l address) logsAnswer {
-	match := logsSeedPattern().FindStringSubmatch(l.param("homework"))
-	winners, safe := l.param("winners"), l.param("safe")
-	if match == nil || !winnersPattern().MatchString(winners) || !safePattern().MatchString(safe) {
+func parseLogsAnswer(l intake.Address) logsAnswer {
+	seed, hasSeed := homeworkSeed(l)
+	winners, safe := l.Param("winners"), l.Param("safe")
+	if !hasSeed || !winnersPattern().MatchString(winners) || !safePattern().MatchString(safe) {
 		return logsAnswer{}
 	}
-	seed, _ := logtable.ParseSeed(match[1]) // the pattern matches only valid seeds
 	return logsAnswer{seed, winners, safe[:1]}
 }
 
@@ -54,7 +52,7 @@ func (a logsAssignment) grade(s submission) result {
 	for _, l := range s.links {
 		var readings []logsAnswer
 		for _, reading := range l {
-			if reading.has("winners") || reading.has("safe") {
+			if reading.Has("winners") || reading.Has("safe") {
 				readings = append(readings, parseLogsAnswer(reading))
 			}
 		}
@@ -67,6 +65,11 @@ func (a logsAssignment) grade(s submission) result {
 			return damaged(link.ErrDamaged.Error())
 		}
 		r := s.seeds.apply(a.check(answer), answer.seed.Number, "these answers are for")
+		if !answer.seed.IsBalanced {
+			// Deleting the prefix from a seed gives a table whose answer is easier to guess.
+			r.addRemark("answers table %d from the old generator, not table %s%[1]d",
+				answer.seed.Number, logtable.BalancedPrefix)
+		}
 		if r.seedMatch == seedAssigned {
 			ownAnswers[answer] = true
 		}

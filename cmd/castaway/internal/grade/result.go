@@ -3,6 +3,7 @@ package grade
 import (
 	"fmt"
 	"slices"
+	"strings"
 )
 
 // result is the grade of one attempt, or of all that a student handed in.
@@ -21,6 +22,11 @@ type result struct {
 
 func review(format string, args ...any) result {
 	return result{needsReview: true, reason: fmt.Sprintf(format, args...)}
+}
+
+// addRemark puts a remark before the reason, where it's safe from the limit on the reason's length.
+func (r *result) addRemark(format string, args ...any) {
+	r.reason = strings.TrimSuffix(fmt.Sprintf(format, args...)+" | "+r.reason, " | ")
 }
 
 // damaged is the result of an attempt that the playground can't have produced in this form.

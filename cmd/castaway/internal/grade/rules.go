@@ -6,13 +6,11 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/castaway-kv/castaway/cmd/castaway/internal/grade/intake"
 	"github.com/castaway-kv/castaway/raftsim/rule"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 	"github.com/castaway-kv/castaway/teach/refute"
 )
-
-// anyRuleName is a regular expression.
-var anyRuleName = strings.Join(rule.Names(), "|")
 
 // rulesAssignment is some of the blanks of the page Write Figure 2. Each is one goal.
 type rulesAssignment struct {
@@ -34,6 +32,15 @@ func openRules(names []string) (assignment, error) {
 }
 
 func (a rulesAssignment) goals() int { return len(a.rules) }
+
+//nolint:unparam // required by assignment
+func (a rulesAssignment) link(uint64) (page, fragment string, err error) {
+	var names []string
+	for _, r := range a.rules {
+		names = append(names, r.Name)
+	}
+	return "lessons.html", "#lessons/rules&only=" + url.QueryEscape(strings.Join(names, ",")), nil
+}
 
 // grade counts the best answer for each rule. An answer that merely isn't refuted needs no review if another is wrong.
 func (a rulesAssignment) grade(s submission) result {
@@ -80,10 +87,10 @@ func findRuleAnswers(r *rule.Rule, s submission) (all attempts[ruleAnswer]) {
 		all.add(readings...)
 	}
 
-	for _, d := range s.documents {
-		for _, m := range statementPattern().FindAllStringSubmatchIndex(d.text, -1) {
-			if strings.EqualFold(d.text[m[2]:m[3]], r.Name) {
-				all.add(statementReadings(d.text, m[0], m[1])...)
+	for _, d := range s.Documents {
+		for _, m := range intake.StatementPattern().FindAllStringSubmatchIndex(d.Text, -1) {
+			if strings.EqualFold(d.Text[m[2]:m[3]], r.Name) {
+				all.add(statementReadings(d.Text, m[0], m[1])...)
 			}
 		}
 	}
@@ -91,12 +98,12 @@ func findRuleAnswers(r *rule.Rule, s submission) (all attempts[ruleAnswer]) {
 }
 
 // encodedPattern matches a parameter as the page encodes it, without the punctuation of a sentence around the link.
-var encodedPattern = lazyRegexp(`^[\w%+*.-]*[[:alnum:]]`)
+var encodedPattern = intake.LazyRegexp(`^[\w%+*.-]*[[:alnum:]]`)
 
 // linkedReadings returns the readings of a link's answer for one rule. Some programs decode characters such as ">" in
 // a link, so it's unclear whether those belong to the answer or follow it.
-func linkedReadings(a address, name string) (readings []ruleAnswer) {
-	value := a.param(name)
+func linkedReadings(a intake.Address, name string) (readings []ruleAnswer) {
+	value := a.Param(name)
 	if value == "" {
 		return nil
 	}
@@ -113,14 +120,11 @@ func linkedReadings(a address, name string) (readings []ruleAnswer) {
 	return readings
 }
 
-// statementPattern matches the start of a `rule` statement, which might be quoted in a reply or part of a list.
-var statementPattern = lazyRegexp(`(?i)rule[\t\p{Zs}]+(` + anyRuleName + `)\b:?`)
-
 var (
 	// commentPattern matches the start of a comment, but not "Answer #2", "C#", or a Markdown heading with "##".
-	commentPattern = lazyRegexp(`(^|[\s>])#\s*([^\s0-9#]|$)`)
+	commentPattern = intake.LazyRegexp(`(^|[\s>])#\s*([^\s0-9#]|$)`)
 	// continuationPattern matches a line that seems to continue the expression above it.
-	continuationPattern = lazyRegexp(`(?i)^((and|or)\b|&&|\|\|)`)
+	continuationPattern = intake.LazyRegexp(`(?i)^((and|or)\b|&&|\|\|)`)
 )
 
 // statementReadings returns the readings of the statement whose keyword and name are text[start:end]. Students and
@@ -136,7 +140,7 @@ func statementReadings(text string, start, end int) (readings []ruleAnswer) {
 	joined, rest, _ := strings.Cut(text[end:min(end+2*maxLineBytes, len(text))], "\n")
 	var following []string
 	for line := range strings.Lines(rest) {
-		if len(following) == maxLines-1 || statementPattern().MatchString(line) {
+		if len(following) == maxLines-1 || intake.StatementPattern().MatchString(line) {
 			break
 		}
 		if strings.HasPrefix(before, ">") { // a reply quotes every line

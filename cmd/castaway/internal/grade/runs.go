@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
+	"github.com/castaway-kv/castaway/cmd/castaway/internal/grade/intake"
 	"github.com/castaway-kv/castaway/raftsim/link"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 	"github.com/castaway-kv/castaway/teach/homework"
@@ -15,43 +16,43 @@ import (
 // the text of a scenario.
 type run struct {
 	isFromLesson bool
-	address      address
+	address      intake.Address
 	// shared is the encoded run in a link from the lab.
 	shared string
 	// file and text are set for a scenario.
 	file, text string
 }
 
-var (
-	sharedRunPattern = lazyRegexp(`^s(?:=|%3[dD])([0-9]+\.[\w-]*)`)
-	scenarioPattern  = lazyRegexp(`(?m)^[ \t]*castaway[ \t]+[0-9]+[ \t]*(#.*)?$`)
-)
+var sharedRunPattern = intake.LazyRegexp(`^s(?:=|%3[dD])([0-9]+\.[\w-]*)`)
 
 // gradeRuns grades the links and scenarios in s and returns the best result.
 func gradeRuns(s submission, maxGoals int, grade func(run) result) result {
-	var all attempts[run]
-	for _, l := range s.links {
+	r := findRuns(s.links, s.Documents...).best(maxGoals, grade)
+	if r.isMissing {
+		r.reason = `it contains neither a link to a run nor a scenario that begins with "castaway 1"`
+	}
+	return r
+}
+
+func findRuns(links []intake.Link, documents ...intake.Document) (all attempts[run]) {
+	for _, l := range links {
 		var readings []run
 		for _, a := range l {
 			if m := sharedRunPattern().FindStringSubmatch(string(a)); m != nil {
 				readings = append(readings, run{shared: m[1]})
-			} else if a.lesson() != "" || a.has("moves") {
+			} else if lessonOf(a) != "" || a.Has("moves") {
 				readings = append(readings, run{isFromLesson: true, address: a})
 			}
 		}
 		all.add(readings...)
 	}
-	for _, d := range s.documents {
-		if scenarioPattern().MatchString(d.text) {
-			all.add(run{file: d.name, text: strings.TrimSpace(d.text)})
+
+	for _, d := range documents {
+		if intake.ScenarioPattern().MatchString(d.Text) {
+			all.add(run{file: d.Name, text: strings.TrimSpace(d.Text)})
 		}
 	}
-
-	r := all.best(maxGoals, grade)
-	if r.isMissing {
-		r.reason = `it contains neither a link to a run nor a scenario that begins with "castaway 1"`
-	}
-	return r
+	return all
 }
 
 // parse decodes a link from the lab or a scenario.

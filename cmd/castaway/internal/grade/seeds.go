@@ -7,8 +7,22 @@ import (
 
 	"golang.org/x/text/unicode/norm"
 
+	"github.com/castaway-kv/castaway/cmd/castaway/internal/grade/intake"
 	"github.com/castaway-kv/castaway/teach/lessons"
+	"github.com/castaway-kv/castaway/teach/logtable"
 )
+
+var seedPattern = intake.LazyRegexp(`^(` + logtable.BalancedPrefix + `?[0-9]{1,9})(?:$|[^[:alnum:]])`)
+
+// homeworkSeed returns the seed in a link from a lesson's page or a table of logs. Only a table's can be balanced.
+func homeworkSeed(a intake.Address) (seed logtable.Seed, ok bool) {
+	m := seedPattern().FindStringSubmatch(a.Param("homework"))
+	if m == nil {
+		return seed, false
+	}
+	seed, err := logtable.ParseSeed(m[1])
+	return seed, err == nil
+}
 
 // seedMatch says whose seed an attempt has. It's 0 for a classmate's seed, or if the seed doesn't matter.
 type seedMatch int
@@ -24,6 +38,7 @@ const (
 
 // seedIndex finds the students to whom a seed belongs.
 type seedIndex struct {
+	// task is nil if it has no seeds.
 	task         seededAssignment
 	isPerStudent bool
 	// spellings holds every spelling of every ID under its lessons.SeedFor.
@@ -36,13 +51,13 @@ type seedIndex struct {
 // converts file names from one to the other.
 type spelling struct {
 	id      string
-	student *student
+	student *intake.Student
 }
 
-func newSeedIndex(task seededAssignment, students []*student, isPerStudent bool) *seedIndex {
+func newSeedIndex(task seededAssignment, students []*intake.Student, isPerStudent bool) *seedIndex {
 	x := &seedIndex{task, isPerStudent, map[uint64][]spelling{}, map[string]uint64{}}
 	for _, s := range students {
-		for _, id := range slices.Compact([]string{norm.NFC.String(s.id), s.id, norm.NFD.String(s.id)}) {
+		for _, id := range slices.Compact([]string{norm.NFC.String(s.ID), s.ID, norm.NFD.String(s.ID)}) {
 			first := lessons.SeedFor(id)
 			x.spellings[first] = append(x.spellings[first], spelling{id, s})
 		}
@@ -59,7 +74,7 @@ func (x *seedIndex) seedOf(id string) uint64 {
 }
 
 // owners returns the students who get seed with --seed-from-id.
-func (x *seedIndex) owners(seed uint64) (owners []*student) {
+func (x *seedIndex) owners(seed uint64) (owners []*intake.Student) {
 	for skipped := range min(seed, lessons.SeedsPerStudent) {
 		for _, s := range x.spellings[seed-skipped] {
 			if x.seedOf(s.id) == seed {
@@ -70,10 +85,30 @@ func (x *seedIndex) owners(seed uint64) (owners []*student) {
 	return owners
 }
 
+// hasOwnSeed reports whether an answer in d has the seed that s gets with --seed-from-id.
+func (x *seedIndex) hasOwnSeed(s *intake.Student, d intake.Document) bool {
+	if x.task == nil {
+		return false
+	}
+
+	isOwn := seedCheck{x, s}.isOwn
+	for _, a := range slices.Concat(d.Links...) {
+		if seed, ok := homeworkSeed(a); ok && !a.IsBlankTask() && isOwn(seed.Number) {
+			return true
+		}
+	}
+	for _, r := range slices.Concat(findRuns(d.Links, d)...) {
+		if l, err := r.parse(); err == nil && isOwn(l.Scenario.Config().Seed) {
+			return true
+		}
+	}
+	return false
+}
+
 // seedCheck checks the seeds of one student's attempts.
 type seedCheck struct {
 	*seedIndex
-	student *student
+	student *intake.Student
 }
 
 func (c seedCheck) isOwn(seed uint64) bool { return slices.Contains(c.owners(seed), c.student) }
@@ -88,7 +123,7 @@ func (c seedCheck) apply(r result, seed uint64, subject string) result {
 	mismatch := fmt.Sprintf("the task's seed is %d, but %s seed %d", c.task.commonSeed(), subject, seed)
 	if c.isPerStudent {
 		isAssigned = c.isOwn(seed)
-		mismatch = fmt.Sprintf("the student's seed is %d, but %s seed %d", c.seedOf(c.student.id), subject, seed)
+		mismatch = fmt.Sprintf("the student's seed is %d, but %s seed %d", c.seedOf(c.student.ID), subject, seed)
 	}
 
 	switch {

@@ -89,3 +89,38 @@ func TestLinksOpenTheTask(t *testing.T) {
 		}
 	}
 }
+
+func TestLinksToTasksWithoutSeeds(t *testing.T) {
+	for task, want := range map[string]string{
+		"rules:quorum":            "rules&only=quorum",
+		"rules:up-to-date,quorum": "rules&only=up-to-date%2Cquorum",
+		"counter":                 "exercise-counter",
+		"cas-2-fresh-milk":        "cas-2-fresh-milk",
+	} {
+		want = "https://example.org/lessons.html#lessons/" + want
+		args := []string{task, "--links", "--base", "https://example.org"}
+		if got, err := outputOf(newGradeCommand(), args...); got != want+"\n" {
+			t.Errorf("%s gives %q and the error %v", task, got, err)
+		}
+		if rows := mustGrade(t, append(args, "anna", "ben")...); len(rows) != 2 || rows[1][1] != want {
+			t.Errorf("%s gives %q", task, rows)
+		}
+		checkRefusal(t, append(args, "--seed-from-id", "anna"), "omit --seed-from-id")
+	}
+	checkRefusal(t, []string{"2", "--links", "--seed-from-id", "--base", "https://example.org"}, "list their IDs")
+}
+
+func TestReasonNamesATableFromTheOldGenerator(t *testing.T) {
+	const start = "anna,logs.html#homework="
+	const old = "answers table 936764 from the old generator, not table b936764"
+	for answer, want := range map[string]string{
+		"b936764&winners=1.3.4&safe=3":  "2,yes,,936764,",
+		"936764&winners=2.3.4.5&safe=1": "2,yes,,936764," + old,
+		"936764&winners=2.3.4.5&safe=2": "1,no,,936764," + old + " | the number of safe entries is 1, not 2",
+	} {
+		rows := mustGrade(t, "logs", "--seed-from-id", writeTable(t, "id,link\n"+start+answer))
+		if got := strings.Join(rows[0][1:], ","); got != want {
+			t.Errorf("%s gives %q, want %q", answer, got, want)
+		}
+	}
+}

@@ -12,19 +12,32 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/link"
 )
 
-// taskLinks returns the link at which each student in ids works.
-func taskLinks(task seededAssignment, ids []string, o options) (*report, error) {
+// taskLinks returns the link at which each student in ids works or, if there are no IDs, the link for everybody.
+func taskLinks(task assignment, ids []string, o options) (*report, error) {
+	seeded, hasSeed := task.(seededAssignment)
+	var seed uint64
+	if hasSeed {
+		seed = seeded.commonSeed()
+	}
+
+	if len(ids) == 0 {
+		if o.seedFromID {
+			return nil, errors.New("with --seed-from-id, each student has their own link: list their IDs as arguments")
+		}
+		address, err := taskURL(task, seed, o.base)
+		return &report{rows: [][]string{{address}}, summary: "1 link, for all students."}, err
+	}
+
 	out := &report{summary: english.Count(len(ids), "link") + "."}
 	out.addRow("id", "link")
 	for _, id := range ids {
-		if id = strings.TrimSpace(id); id == "" || hasExtension(id, ".csv") || strings.HasSuffix(id, "/") {
+		if id = strings.TrimSpace(id); id == "" || strings.EqualFold(path.Ext(id), ".csv") || strings.HasSuffix(id, "/") {
 			return nil, fmt.Errorf("%q isn't an ID: with --links, list the students' IDs as arguments", id)
 		}
 
-		seed := task.commonSeed()
 		var err error
 		if o.seedFromID {
-			if seed, err = task.studentSeed(id); err != nil {
+			if seed, err = seeded.studentSeed(id); err != nil {
 				return nil, err
 			}
 		}
@@ -37,7 +50,7 @@ func taskLinks(task seededAssignment, ids []string, o options) (*report, error) 
 	return out, nil
 }
 
-func taskURL(task seededAssignment, seed uint64, base string) (string, error) {
+func taskURL(task assignment, seed uint64, base string) (string, error) {
 	page, fragment, err := task.link(seed)
 	if err != nil {
 		return "", err

@@ -1,29 +1,26 @@
-package grade
+package intake
 
 import (
 	"slices"
-	"strconv"
 	"strings"
 )
 
-// foundLink is a link to homework. If it reaches the end of a line, mail might have broken it there, so it has one
+// Link is a link to homework. If it reaches the end of a line, mail might have broken it there, so it has one
 // reading for each place where it could end. The longest comes first.
-type foundLink []address
+type Link []Address
 
-// address is the part of a link after the "#". It can be followed by punctuation or markup.
-type address string
+// Address is the part of a link after the "#". It can be followed by punctuation or markup.
+type Address string
 
 var (
 	// homeworkPattern matches the addresses that have something to do with homework.
-	homeworkPattern = lazyRegexp(
+	homeworkPattern = LazyRegexp(
 		`^s(=|%3[dD])[0-9]|(^|[&/])(homework|moves|winners|safe|only|` + anyRuleName + `)=`)
-	lessonPattern    = lazyRegexp(`([0-9]+-[a-z-]+)&homework=`)
-	seedPattern      = lazyRegexp(`^([0-9]{1,9})(?:$|[^[:alnum:]])`)
-	blankTaskPattern = lazyRegexp(`(homework=[a-z]?[0-9]+|&only=[a-z,%2C-]+)([^&[:alnum:]][^&]*)?$`)
+	blankTaskPattern = LazyRegexp(`(homework=[a-z]?[0-9]+|&only=[a-z,%2C-]+)([^&[:alnum:]][^&]*)?$`)
 )
 
-// param returns the value of a parameter, which is still percent-encoded, or "" if there is none.
-func (a address) param(name string) string {
+// Param returns the value of a parameter, which is still percent-encoded, or "" if there is none.
+func (a Address) Param(name string) string {
 	for field := range strings.SplitSeq(string(a), "&") {
 		key, value, _ := strings.Cut(field, "=")
 		if key == name || strings.HasSuffix(key, "/"+name) {
@@ -33,30 +30,16 @@ func (a address) param(name string) string {
 	return ""
 }
 
-func (a address) has(name string) bool { return a.param(name) != "" }
+// Has reports whether a parameter has a value.
+func (a Address) Has(name string) bool { return a.Param(name) != "" }
 
-// lesson returns the name of the Raft lesson that a is for, or "".
-func (a address) lesson() string {
-	if m := lessonPattern().FindStringSubmatch(string(a)); m != nil {
-		return m[1]
-	}
-	return ""
-}
+// IsBlankTask reports whether a is the link that the teacher sent, without any answer.
+func (a Address) IsBlankTask() bool { return blankTaskPattern().MatchString(string(a)) }
 
-func (a address) homeworkSeed() (seed uint64, ok bool) {
-	m := seedPattern().FindStringSubmatch(a.param("homework"))
-	if m == nil {
-		return 0, false
-	}
-	seed, err := strconv.ParseUint(m[1], 10, 64)
-	return seed, err == nil
-}
-
-// isBlankTask reports whether a is the link that the teacher sent, without any answer.
-func (a address) isBlankTask() bool { return blankTaskPattern().MatchString(string(a)) }
+func (l Link) isAnswer() bool { return !slices.ContainsFunc(l, Address.IsBlankTask) }
 
 // findLinks returns the homework links in text, which can be plain text, Markdown, or HTML.
-func findLinks(text string) (links []foundLink) {
+func findLinks(text string) (links []Link) {
 	words := splitWords(text)
 	for len(words) > 0 {
 		n := countPieces(words)
@@ -68,17 +51,17 @@ func findLinks(text string) (links []foundLink) {
 
 var (
 	// pageLinkPattern matches a link to more than a site's home page. Shortened links often lack the scheme.
-	pageLinkPattern = lazyRegexp(`://[^/"<>]+/[\w?#]|\w\.(com|co|gd|gl|ly)/\w`)
+	pageLinkPattern = LazyRegexp(`://[^/"<>]+/[\w?#]|\w\.(com|co|gd|gl|ly)/\w`)
 	// markupLinkPattern matches the addresses in HTML that a reader can't follow.
-	markupLinkPattern = lazyRegexp(`(?i)^(xmlns\b|src=)|www\.w3\.org/`)
+	markupLinkPattern = LazyRegexp(`(?i)^(xmlns\b|src=)|www\.w3\.org/`)
 )
 
-// hasOtherLink reports whether text has a link that findLinks doesn't recognize, such as a shortened one.
-func hasOtherLink(text string) bool {
+// HasOtherLink reports whether d has a link that isn't among its Links, such as a shortened one.
+func (d Document) HasOtherLink() bool {
 	isLink := func(w word) bool {
 		return pageLinkPattern().MatchString(w.text) && !markupLinkPattern().MatchString(w.text)
 	}
-	for words := splitWords(text); len(words) > 0; {
+	for words := splitWords(d.source); len(words) > 0; {
 		n := countPieces(words)
 		if slices.ContainsFunc(words[:n], isLink) && len(joinPieces(words[:n])) == 0 {
 			return true
@@ -142,7 +125,7 @@ func countPieces(words []word) int {
 }
 
 // joinPieces returns the links in pieces. There can be several, as in Markdown's [link](link).
-func joinPieces(pieces []word) (links []foundLink) {
+func joinPieces(pieces []word) (links []Link) {
 	// The last pieces might be something else, such as a line of dashes and a signature.
 	const maxUnrelated = 3
 	for n := len(pieces); n > 0; n-- {
@@ -164,7 +147,7 @@ func joinPieces(pieces []word) (links []foundLink) {
 	return links
 }
 
-func addressesIn(text string) (addresses []address) {
+func addressesIn(text string) (addresses []Address) {
 	if !strings.ContainsAny(text, "=%") {
 		return nil
 	}
@@ -173,22 +156,8 @@ func addressesIn(text string) (addresses []address) {
 	text = strings.ReplaceAll(unwrap(text), ".html#&", "&")
 	for _, fragment := range strings.FieldsFunc(text, func(r rune) bool { return r == '#' || r == '"' }) {
 		if homeworkPattern().MatchString(fragment) {
-			addresses = append(addresses, address(fragment))
+			addresses = append(addresses, Address(fragment))
 		}
 	}
 	return addresses
-}
-
-// answerHintPattern matches what might be a scenario, a rule, or the answer to an exercise, even if it's mangled.
-var answerHintPattern = lazyRegexp(`(?i)castaway[\s\p{Zs}]+[0-9]|txn[\s\p{Zs}]+\w|(?m:^)\W*choose\s` +
-	`|rule[\s\p{Zs}]+(` + anyRuleName + `)|(` + anyRuleName + `)\s*[:=]|[<>=]=|\w > \w`)
-
-// typedAnswerPattern is stricter, so that it doesn't match a title or a heading such as "Castaway 2".
-var typedAnswerPattern = lazyRegexp(
-	`(?m)(^|>)[ \t]*(castaway [0-9]+\n|txn\s+\S+\s+(if|then)\s|choose .*\nchoose |rule\s+(` + anyRuleName + `)\s+\S)`)
-
-// containsAnswer reports whether text appears to contain an answer to any kind of homework.
-func containsAnswer(text string) bool {
-	isAnswer := func(l foundLink) bool { return !slices.ContainsFunc(l, address.isBlankTask) }
-	return slices.ContainsFunc(findLinks(text), isAnswer) || typedAnswerPattern().MatchString(text)
 }

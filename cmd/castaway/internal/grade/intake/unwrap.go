@@ -1,4 +1,4 @@
-package grade
+package intake
 
 import (
 	"encoding/base64"
@@ -28,13 +28,13 @@ func unwrap(word string) string {
 
 // redirectPattern matches the rest of a parameter from the point where it turns out to be a percent-encoded link.
 // Outlook's Safe Links, Google, and most other filters pass the link this way.
-var redirectPattern = lazyRegexp(`(?i)(https?%(25)*3A|%(25)*23|%(25)*26(homework|winners)%)[^&#"<>]*`)
+var redirectPattern = LazyRegexp(`(?i)(https?%(25)*3A|%(25)*23|%(25)*26(homework|winners)%)[^&#"<>]*`)
 
 func decodeRedirect(word string) string {
 	return redirectPattern().ReplaceAllStringFunc(word, decodePercents)
 }
 
-var percentPattern = lazyRegexp(`%[[:xdigit:]]{2}`)
+var percentPattern = LazyRegexp(`%[[:xdigit:]]{2}`)
 
 // decodePercents is like url.PathUnescape, but tolerates a link that was cut off in the middle of an escape.
 func decodePercents(text string) string {
@@ -45,10 +45,10 @@ func decodePercents(text string) string {
 }
 
 var (
-	proofpointV2 = lazyRegexp(`/v2/url\?u=[\w.*+-]+`)
-	proofpointV3 = lazyRegexp(`/v3/__([^\s<>"]+?)__;([\w-]*)=*!`)
+	proofpointV2 = LazyRegexp(`/v2/url\?u=[\w.*+-]+`)
+	proofpointV3 = LazyRegexp(`/v3/__([^\s<>"]+?)__;([\w-]*)=*!`)
 	// v3Placeholder stands for one character, or for as many as its last character encodes.
-	v3Placeholder = lazyRegexp(`\*(\*[\w-])?`)
+	v3Placeholder = LazyRegexp(`\*(\*[\w-])?`)
 )
 
 // decodeProofpointV2 decodes percent-encoding in which "-" replaces "%" and "_" replaces "/".

@@ -1,4 +1,4 @@
-package grade
+package intake
 
 import (
 	"bytes"
@@ -16,60 +16,38 @@ import (
 	"golang.org/x/net/html"
 	"golang.org/x/net/html/charset"
 
-	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
 	"github.com/castaway-kv/castaway/internal/text"
 )
 
-// document is the text of a file, a cell, or one part of a mail.
-type document struct {
-	name string
-	// source is the text as it was handed in. text is the same without markup, if the source is HTML.
-	source, text string
-	// err is set, instead of the texts, if the document can't be read.
-	err error
+// Document is the text of a file, a cell, or one part of a mail.
+type Document struct {
+	// Name is for error messages.
+	Name string
+	// Text has no markup, even if the student handed in HTML.
+	Text  string
+	Links []Link
+
+	// source is the text as it was handed in.
+	source string
+	// place is the document's file, as [Submission.Places] names it.
+	place string
 }
 
 // htmlPattern recognizes the HTML in which mail programs and learning platforms store what a student typed.
-var htmlPattern = lazyRegexp(`(?i)</(a|body|div|html|li|p|pre|span|td)>|<br\s*/?>`)
+var htmlPattern = LazyRegexp(`(?i)</(a|body|div|html|li|p|pre|span|td)>|<br\s*/?>`)
 
-func newDocument(name, source string) document {
-	d := document{name: name, source: source, text: source}
+func newDocument(name, source string) Document {
+	d := Document{Name: name, Text: source, Links: findLinks(source), source: source}
 	if htmlPattern().MatchString(source) {
-		d.text = stripHTML(source)
+		d.Text = stripHTML(source)
 	}
 	return d
 }
 
-func unreadable(name string, err error) document {
-	return document{name: name, err: cli.FileError(name, err)}
-}
+// isPage reports whether all of d is HTML, as opposed to some cells of a table.
+func (d Document) isPage() bool { return strings.HasPrefix(strings.TrimSpace(d.source), "<") }
 
-// anyQuestion is what a run, a table of logs, or the solution to an exercise answers.
-const anyQuestion = ""
-
-// questions returns what d has something to grade for: the names of rules, or else anyQuestion.
-func (d document) questions() (names []string) {
-	for _, m := range statementPattern().FindAllStringSubmatch(d.text, -1) {
-		names = append(names, strings.ToLower(m[1]))
-	}
-	for _, l := range findLinks(d.source) {
-		for name := range strings.SplitSeq(anyRuleName, "|") {
-			if l[0].has(name) {
-				names = append(names, name)
-			}
-		}
-	}
-
-	hasTypedAnswer := scenarioPattern().MatchString(d.text) || answerFilePattern().MatchString(d.text)
-	if len(names) == 0 && (hasTypedAnswer || containsAnswer(d.source)) {
-		return []string{anyQuestion}
-	}
-	return names
-}
-
-func (d document) mightBeGraded() bool { return len(d.questions()) > 0 }
-
-// stripHTML returns the text that a browser would show, with one line for each paragraph.
+// stripHTML returns the text that a browser would show, with one line for each paragraph and a tab before each cell.
 func stripHTML(source string) string {
 	var shown strings.Builder
 	isHidden := false
@@ -88,45 +66,51 @@ func stripHTML(source string) string {
 		switch name, _ := tokens.TagName(); string(name) {
 		case "br", "div", "li", "p", "pre", "tr":
 			shown.WriteByte('\n')
+		case "td", "th":
+			if kind == html.StartTagToken {
+				shown.WriteByte('\t')
+			}
 		case "h1", "script", "style", "title": // Canvas puts the assignment's name in a heading
 			isHidden = kind == html.StartTagToken
 		}
 	}
 }
 
-// decodeFile returns the documents in a file's data: its text or, if it's a mail, its bodies and attachments.
-func decodeFile(name string, data []byte) []document {
+// decodeFile returns the documents in a file's data: its text or, if it's a mail, its bodies and attachments. An error
+// can come with the parts that could be read.
+func decodeFile(name string, data []byte) ([]Document, error) {
+	r := fileReader{name: name}
 	m, err := mail.ReadMessage(bytes.NewReader(data))
 	if err != nil || m.Header.Get("Content-Type")+m.Header.Get("Content-Transfer-Encoding") == "" {
-		return []document{decodeText(name, bytes.NewReader(data))}
+		r.readText(name, bytes.NewReader(data))
+	} else if err := r.readPart(textproto.MIMEHeader(m.Header), m.Body); err != nil {
+		r.err = fmt.Errorf("the mail can't be read: %w", err)
 	}
-
-	r := mailReader{name: name}
-	if err := r.readPart(textproto.MIMEHeader(m.Header), m.Body); err != nil {
-		r.documents = append(r.documents, unreadable(name, fmt.Errorf("the mail can't be read: %w", err)))
-	}
-	return r.documents
+	return r.documents, r.err
 }
 
-func decodeText(name string, r io.Reader) document {
-	source, err := text.Read(r, maxSubmissionBytes)
-	if err != nil {
-		return unreadable(name, err)
-	}
-	return newDocument(name, source)
-}
-
-// mailReader collects the documents in a MIME message.
-type mailReader struct {
+// fileReader collects the documents in a text file or a MIME message.
+type fileReader struct {
 	name      string
-	documents []document
-	parts     int
+	documents []Document
+	// err is about a part that isn't text, which doesn't keep us from reading the others.
+	err   error
+	parts int
+}
+
+func (r *fileReader) readText(name string, body io.Reader) {
+	source, err := text.Read(body, MaxSubmissionBytes)
+	if err != nil {
+		r.err = err
+		return
+	}
+	r.documents = append(r.documents, newDocument(name, source))
 }
 
 // maxMailParts limits the parts of a mail, and thereby their nesting.
 const maxMailParts = 50
 
-func (r *mailReader) readPart(header textproto.MIMEHeader, body io.Reader) error {
+func (r *fileReader) readPart(header textproto.MIMEHeader, body io.Reader) error {
 	if r.parts++; r.parts > maxMailParts {
 		return fmt.Errorf("it has more than %d parts", maxMailParts)
 	}
@@ -159,11 +143,11 @@ func (r *mailReader) readPart(header textproto.MIMEHeader, body io.Reader) error
 			return err
 		}
 	}
-	r.documents = append(r.documents, decodeText(cmp.Or(params["name"], r.name), body))
+	r.readText(cmp.Or(params["name"], r.name), body)
 	return nil
 }
 
-func (r *mailReader) readParts(parts *multipart.Reader) error {
+func (r *fileReader) readParts(parts *multipart.Reader) error {
 	for {
 		p, err := parts.NextRawPart()
 		if err == io.EOF { // not errors.Is, because a wrapped EOF means that the mail was cut off
