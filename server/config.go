@@ -18,8 +18,8 @@ type Config struct {
 	// that nothing else opens it, because two nodes sharing a directory will destroy its data. Locks are still used
 	// where they are available.
 	AllowUnlocked bool
-	// Ballast reserves 8 MiB in Dir on Linux, so that the node can start and delete keys even after the disk fills up.
-	// Reserving the space takes a few milliseconds, which adds up in tests with many short-lived nodes.
+	// Ballast reserves 8 MiB in Dir on Linux and in Node, so that the node can start and delete keys even after the
+	// disk fills up. Reserving the space takes a few milliseconds, which adds up in tests with many short-lived nodes.
 	Ballast bool
 	// ElectionTimeout is only used to derive the minimum lease TTL, which is 1.5 times as long, rounded up to whole
 	// seconds. The default is 1 s, as in etcd.
@@ -34,8 +34,8 @@ type Config struct {
 	// Limits restricts the size of requests and of the store. Because the limits aren't checked when replaying the log,
 	// you can lower them across a restart without losing data.
 	Limits Limits
-	// Compaction controls how much history the node keeps. By default, the node uses the setting saved in Dir or, if
-	// there is none, keeps only recent history.
+	// Compaction controls how much history the node keeps. By default, an existing store keeps its setting, and a
+	// new one keeps only recent history.
 	Compaction Compaction
 
 	// Log, if not nil, receives warnings about a slow or full disk, as well as changes to alarms, users, and roles.
@@ -68,9 +68,9 @@ type Limits struct {
 // Compaction controls how much history a node keeps. Current values are never discarded, however old they are. Set at
 // most one field.
 //
-// The data directory remembers the last setting it was opened with, so a script that omits the setting won't cost you
-// any history. The zero value selects the remembered setting, or Recent if there is none. Writing through castaway
-// serve or embed.Start without a retention setting counts as choosing KeepAll.
+// A store keeps the setting it was created with until you pass another one, and its backups carry that setting too. The
+// zero value therefore leaves an existing store as it is. For a new store, it selects Recent in [Open], and KeepAll in
+// castaway serve and embed.Start.
 //
 // A node discards nothing before its first write (unless it's a server with a retention setting), which makes it safe
 // to open any directory just to read it. After that, it compacts during writes and one second after the last write, so
@@ -111,7 +111,7 @@ type Compaction struct {
 	// KeepAll keeps everything, as etcd does by default. It's then up to your program to compact with a
 	// kv.CompactRequest and to disarm the NOSPACE alarm with a kv.AlarmRequest.
 	KeepAll bool
-	// Recent keeps only optional history. Use it to return a directory to the default.
+	// Recent keeps only optional history.
 	Recent bool
 }
 

@@ -31,8 +31,13 @@ func Verify(path string) (Report, error) {
 	return Report(report), err
 }
 
-// Restore creates a data directory at path containing state, with new cluster and member IDs. If bump is nonzero,
-// Restore adds it to the revision and compacts the store at the new revision.
+// SafeRestart is the bump with which [Restore] moves the store past every revision that its clients might have seen since
+// the backup, as a repair does. It also invalidates their tokens.
+const SafeRestart = standalone.SafeRestart
+
+// Restore creates a data directory at path containing state and its history setting, with new cluster and member IDs.
+// With a bump of 0, the store is an exact copy, which will reuse the revisions of any writes that followed the backup.
+// Otherwise, Restore raises the revision by bump, or as [SafeRestart] describes, and discards the history.
 //
 // Restore is atomic, so you can call it again after any failure. If it is interrupted while writing, [Open] will either
 // find all of state or refuse to start.
@@ -65,6 +70,9 @@ type RepairPlan struct {
 	// Because the links are moved too, the repaired store won't use their targets.
 	KeptIn string
 	Links  []string
+	// LosesAuth is set if authentication might have been on, but is off in the salvaged state. Apply then returns
+	// ErrLosesAuth unless you set DropAuth.
+	LosesAuth, DropAuth bool
 
 	inner *standalone.RepairPlan
 }
@@ -81,13 +89,16 @@ func PlanRepair(path string) (*RepairPlan, error) {
 	}
 	return &RepairPlan{
 		r.Damage, r.Revision, r.Keys, r.AuthEnabled, r.NewRevision, r.First, r.Last, r.CorrectsByte, r.SavesNothing,
-		r.KeptIn, r.Links, r,
+		r.KeptIn, r.Links, r.LosesAuth, false, r,
 	}, nil
 }
 
 // Apply replaces the damaged store with the salvaged state, moving the damaged files to KeptIn unchanged. Because it is
 // atomic, you can plan and apply the repair again after any failure.
-func (r *RepairPlan) Apply() error { return r.inner.Apply() }
+func (r *RepairPlan) Apply() error {
+	r.inner.DropAuth = r.DropAuth
+	return r.inner.Apply()
+}
 
 // Close unlocks the directory.
 func (r *RepairPlan) Close() error { return r.inner.Close() }

@@ -262,7 +262,7 @@ func TestStoredExportsAndSnapshots(t *testing.T) {
 
 		restore := func(file string) *server.Node {
 			dir := t.TempDir()
-			castaway(t, "restore", filepath.Join(sample, file), "--data-dir", dir)
+			castaway(t, "restore", filepath.Join(sample, file), "--data-dir", dir, "--exact-copy")
 			return openStore(t, dir, server.Compaction{})
 		}
 		expectContents(t, restore("export"), want)

@@ -6,12 +6,16 @@ import (
 	"fmt"
 	"hash/crc32"
 	"io"
+	"slices"
 	"strings"
 )
 
 // Reader reads and verifies a stream of checksummed blocks from a Writer. Errors are sticky: after the first, every
 // read returns the zero value, so callers need to check Err only in loop conditions and at the end.
 type Reader struct {
+	// Version is the one in the stream's header.
+	Version byte
+
 	in   io.Reader
 	kind string
 	// block is the unread part of the current block.
@@ -29,19 +33,20 @@ type Reader struct {
 }
 
 // NewReader returns a Reader for src. The Reader fails unless the stream's header matches formatName. If the header has
-// another version, the error wraps ErrUnknownVersion.
-func NewReader(src io.Reader, formatName string, version byte) *Reader {
+// none of the given versions, of which the last is the newest, the error wraps ErrUnknownVersion.
+func NewReader(src io.Reader, formatName string, versions ...byte) *Reader {
 	r := &Reader{in: src, kind: formatName}
 	magic := make([]byte, len(formatName)+2)
 	r.read(magic)
 
 	// Fail does nothing if the read has already failed.
-	switch name, found := magic[:len(magic)-1], magic[len(magic)-1]; {
+	r.Version = magic[len(magic)-1]
+	switch name := magic[:len(magic)-1]; {
 	case string(name) != formatName+"\n":
 		r.Fail("begins with %q: this is not a %s", name, formatName)
-	case found != version && r.err == nil:
+	case !slices.Contains(versions, r.Version) && r.err == nil:
 		r.err = fmt.Errorf("%s has format version %d instead of %d, so %w",
-			formatName, found, version, ErrUnknownVersion)
+			formatName, r.Version, versions[len(versions)-1], ErrUnknownVersion)
 	}
 	r.crc = crc32.Checksum(magic, castagnoli)
 	return r

@@ -46,6 +46,10 @@ func DefaultConfig(member uint64) Config {
 // Machine is one member's copy of the replicated state (the store, leases, alarms, users, and roles), along with that
 // member's own watchers.
 type Machine struct {
+	// HistorySetting is a backup's record of how much history its store keeps, in a form that package server chooses.
+	// It is empty in a running member's machine.
+	HistorySetting string
+
 	config Config
 	store  *mvcc.Store
 	leases *lease.Lessor

@@ -17,6 +17,7 @@ import (
 // A snapshot consists of two streams of blocks (see package blocks). The second one is that
 // of the store. The first one contains
 //
+//	history setting        only in version 3, which is for backups
 //	leases · id ttl …      by ID, as uint64; the store contains their keys
 //	alarms · member kind … in order
 //	user · state of the user's machine
@@ -26,13 +27,21 @@ import (
 const (
 	snapshotKind    = "castaway machine"
 	snapshotVersion = 2
+	backupVersion   = 3
 )
 
 // Save writes the replicated state in the format that Restore reads: the keys and their history, leases, alarms, users,
 // roles, and the user-defined state machine. To keep using the machine while saving, save a Clone instead. Save only
 // fails if w does.
 func (m *Machine) Save(w io.Writer) error {
-	b := blocks.NewWriter(w, snapshotKind, snapshotVersion)
+	var b *blocks.Writer
+	if m.HistorySetting == "" {
+		b = blocks.NewWriter(w, snapshotKind, snapshotVersion)
+	} else {
+		b = blocks.NewWriter(w, snapshotKind, backupVersion)
+		b.Text(m.HistorySetting)
+	}
+
 	b.Uvarint(uint64(m.leases.Len()))
 	for id, ttl := range m.leases.All() {
 		if at := m.leases.RenewedAt(id); at != 0 {
@@ -81,6 +90,7 @@ func (m *Machine) Restore(r io.Reader) error {
 	}
 
 	m.Adopt(n)
+	m.HistorySetting = n.HistorySetting
 	return nil
 }
 
@@ -172,7 +182,14 @@ func (m *Machine) Adopt(n *Machine) {
 
 // restoreMetadata reads the first part of a snapshot: everything but the store.
 func (m *Machine) restoreMetadata(r io.Reader) error {
-	b := blocks.NewReader(r, snapshotKind, snapshotVersion)
+	b := blocks.NewReader(r, snapshotKind, snapshotVersion, backupVersion)
+	if b.Version == backupVersion {
+		const maxSettingBytes = 1 << 10
+		if m.HistorySetting = b.Text(maxSettingBytes); m.HistorySetting == "" {
+			b.Fail("an empty history setting")
+		}
+	}
+
 	// The leases come first, and then the alarms. Each list begins with its length. Uvarint's argument is a limit.
 	for n := b.Uvarint(math.MaxInt64); n > 0 && b.Err() == nil; n-- {
 		m.restoreLease(b)

@@ -39,6 +39,8 @@ func snapshots(t testing.TB) (all [][]byte) {
 		mustApply(m, 0, r)
 	}
 	save()
+	m.HistorySetting = "everything"
+	save()
 	return all
 }
 
@@ -70,13 +72,15 @@ func TestDamagedSnapshots(t *testing.T) {
 		for i := range b {
 			refused("truncated", i, b[:i], mvcc.ErrDamaged)
 
-			want := mvcc.ErrDamaged
-			if bytes.HasSuffix(b[:i], []byte("castaway machine\n")) || bytes.HasSuffix(b[:i], []byte("castaway store\n")) {
-				want = mvcc.ErrUnknownVersion
-			}
 			for bit := range 8 {
 				flipped := bytes.Clone(b)
 				flipped[i] ^= 1 << bit
+
+				want := mvcc.ErrDamaged
+				isUnknown := bytes.HasSuffix(b[:i], []byte("castaway machine\n")) && flipped[i] != 2 && flipped[i] != 3
+				if isUnknown || bytes.HasSuffix(b[:i], []byte("castaway store\n")) {
+					want = mvcc.ErrUnknownVersion
+				}
 				refused("flipped", i, flipped, want)
 			}
 		}

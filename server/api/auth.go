@@ -2,8 +2,11 @@ package api
 
 import (
 	"context"
+	"errors"
 
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
 
 	"github.com/castaway-kv/castaway/kv/auth"
 	"github.com/castaway-kv/castaway/server/frontend"
@@ -63,10 +66,25 @@ func (s *service) guard(m method, a audience) method {
 
 	m.stream = func(call grpc.ServerStream) error {
 		ctx, err := m.admit(call.Context())
-		if err == nil {
-			err = stream(withContext(call, ctx))
+		if err != nil {
+			return m.wireError(err)
+		}
+
+		if m.is(watches) {
+			if expiry := s.config.Authenticator.Expiry(ctx); !expiry.IsZero() {
+				var cancel context.CancelFunc
+				ctx, cancel = context.WithDeadlineCause(ctx, expiry, errTokenExpired)
+				defer cancel()
+			}
+		}
+		if err = stream(withContext(call, ctx)); errors.Is(context.Cause(ctx), errTokenExpired) {
+			return errTokenExpired
 		}
 		return m.wireError(err)
 	}
 	return m
 }
+
+// errTokenExpired ends a stream of events when its JWT expires. With this code, etcd's Go client logs in again and
+// resumes its watches, whereas Unauthenticated would close their channels.
+var errTokenExpired = status.Error(codes.Unavailable, "castaway: the stream's auth token has expired; log in again")

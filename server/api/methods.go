@@ -37,6 +37,8 @@ const (
 	manyRequests trait = 1 << iota
 	// endless: the stream only ends when the client wants it to.
 	endless
+	// watches: the stream keeps sending data that was authorized only once.
+	watches
 	// blocking: the response waits for other clients.
 	blocking
 	// clones: the method works on a clone of the whole state.
@@ -77,7 +79,7 @@ func (s *service) methods() (all []method) {
 		s.translated[pb.RangeRequest]("Range"), s.translated[pb.PutRequest]("Put"),
 		s.translated[pb.DeleteRangeRequest]("DeleteRange"), s.translated[pb.TxnRequest]("Txn"),
 		unary("Compact", s.Compact), method{name: "RangeStream", stream: s.rangeStream})
-	add("etcdserverpb.Watch", anybody, bidiStream[pb.WatchRequest, pb.WatchResponse]("Watch", s.Watch))
+	add("etcdserverpb.Watch", anybody, bidiStream[pb.WatchRequest, pb.WatchResponse]("Watch", s.Watch).with(watches))
 	add("etcdserverpb.Lease", anybody,
 		s.translated[pb.LeaseGrantRequest]("LeaseGrant"), s.translated[pb.LeaseRevokeRequest]("LeaseRevoke"),
 		s.translated[pb.LeaseTimeToLiveRequest]("LeaseTimeToLive"),
@@ -110,7 +112,7 @@ func (s *service) methods() (all []method) {
 		unary("Lock", co.Lock).with(blocking), unary("Unlock", co.Unlock))
 	add(coordination.ElectionService, anybody,
 		unary("Campaign", co.Campaign).with(blocking), unary("Proclaim", co.Proclaim), unary("Leader", co.Leader),
-		unary("Resign", co.Resign), method{name: "Observe", traits: endless, stream: co.Observe})
+		unary("Resign", co.Resign), method{name: "Observe", traits: endless | watches, stream: co.Observe})
 
 	h := health.NewServer()
 	add("grpc.health.v1.Health", anybody,

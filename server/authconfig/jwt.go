@@ -46,13 +46,26 @@ func (t *signedTokens) Issue(user string, revision uint64) (string, error) {
 
 // Verify implements authn.Tokens.
 func (t *signedTokens) Verify(token string) auth.Caller {
-	var c claims
-	key := func(*jwt.Token) (any, error) { return t.verifyingKey, nil }
-	_, err := jwt.ParseWithClaims(token, &c, key, jwt.WithValidMethods([]string{t.method.Alg()}))
-	if err != nil || c.User == nil || c.Revision == nil {
+	c, ok := t.parse(token)
+	if !ok {
 		return auth.Caller{Credential: auth.Invalid}
 	}
 	return auth.Caller{Credential: auth.JWT, User: *c.User, Revision: *c.Revision}
+}
+
+// Expiry implements authn.ExpiringTokens.
+func (t *signedTokens) Expiry(token string) time.Time {
+	if c, ok := t.parse(token); ok && c.ExpiresAt != nil {
+		return c.ExpiresAt.Time
+	}
+	return time.Time{}
+}
+
+// parse returns the claims of a token, and reports whether it is valid.
+func (t *signedTokens) parse(token string) (c claims, ok bool) {
+	key := func(*jwt.Token) (any, error) { return t.verifyingKey, nil }
+	_, err := jwt.ParseWithClaims(token, &c, key, jwt.WithValidMethods([]string{t.method.Alg()}))
+	return c, err == nil && c.User != nil && c.Revision != nil
 }
 
 // newSignedTokens parses the comma-separated options after "jwt" in etcd's --auth-token, and reads the keys.

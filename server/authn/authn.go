@@ -37,6 +37,12 @@ type Tokens interface {
 	Verify(token string) auth.Caller
 }
 
+// ExpiringTokens is implemented by Tokens that expire at a fixed time.
+type ExpiringTokens interface {
+	// Expiry returns when a valid token will expire. It returns the zero time for any other, or if it never will.
+	Expiry(token string) time.Time
+}
+
 // Passwords hashes and checks passwords. It must be safe for concurrent use.
 type Passwords interface {
 	Hash(user, password string) (string, error)
@@ -98,11 +104,8 @@ func (a *Authenticator) checkDecoy(users []*auth.User, name, password string) {
 // Identify returns a context in which frontend.Caller is the sender of the gRPC call of ctx. As in etcd, a token takes
 // precedence over a certificate, even if it is invalid.
 func (a *Authenticator) Identify(ctx context.Context) context.Context {
-	for _, key := range [...]string{rpctypes.TokenFieldNameGRPC, rpctypes.TokenFieldNameSwagger} {
-		if values := metadata.ValueFromIncomingContext(ctx, key); len(values) > 0 {
-			token := strings.TrimPrefix(values[0], "Bearer ")
-			return frontend.WithCaller(ctx, func() auth.Caller { return a.Tokens.Verify(token) })
-		}
+	if token, ok := tokenOf(ctx); ok {
+		return frontend.WithCaller(ctx, func() auth.Caller { return a.Tokens.Verify(token) })
 	}
 
 	if !a.CommonName {
@@ -113,6 +116,25 @@ func (a *Authenticator) Identify(ctx context.Context) context.Context {
 		return frontend.WithCaller(ctx, func() auth.Caller { return caller })
 	}
 	return ctx
+}
+
+// Expiry returns when the token of the gRPC call of ctx will expire, or the zero time if that isn't fixed. A simple token
+// has no such time, because using it renews it.
+func (a *Authenticator) Expiry(ctx context.Context) time.Time {
+	token, _ := tokenOf(ctx)
+	if tokens, ok := a.Tokens.(ExpiringTokens); ok {
+		return tokens.Expiry(token)
+	}
+	return time.Time{}
+}
+
+func tokenOf(ctx context.Context) (token string, ok bool) {
+	for _, key := range [...]string{rpctypes.TokenFieldNameGRPC, rpctypes.TokenFieldNameSwagger} {
+		if values := metadata.ValueFromIncomingContext(ctx, key); len(values) > 0 {
+			return strings.TrimPrefix(values[0], "Bearer "), true
+		}
+	}
+	return "", false
 }
 
 // commonName returns the common name of the verified client certificate of a gRPC call, or "". The JSON gateway calls

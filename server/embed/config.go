@@ -23,9 +23,9 @@ type Config struct {
 	NoSync bool
 	// Limits restricts the size of requests and of the store. Fields that are zero use etcd's defaults.
 	Limits server.Limits
-	// Compaction controls how much history is kept (--auto-compaction-retention). By default, all history is kept until
-	// a client compacts it. Unlike server.Open, the server also keeps the extra history that etcd would accumulate
-	// between compactions, unless space is short. The setting is saved in Dir for programs that use server.Open.
+	// Compaction controls how much history is kept (--auto-compaction-retention). By default, an existing store keeps
+	// its setting, and a new one keeps all history until a client compacts it. Unlike server.Open, the server also
+	// keeps the extra history that etcd would accumulate between compactions, unless space is short.
 	Compaction server.Compaction
 	// ElectionTimeout (--election-timeout) is only used to derive two other durations, as in etcd: the minimum lease
 	// TTL (1.5 × ElectionTimeout) and the request timeout (5 s + 2 × ElectionTimeout). The default is 1 s.

@@ -76,18 +76,18 @@ func (g *clientGuard) reload() (*clientVerifier, error) {
 
 	if v != g.verifier {
 		g.verifier = v
-		g.closeRejected()
+		g.closeRejected(v.verify)
 	}
 	return v, nil
 }
 
-// closeRejected closes the connections that g.verifier rejects. The caller must hold g.mu.
-func (g *clientGuard) closeRejected() {
+// closeRejected closes the connections whose chains verify rejects. The caller must hold g.mu.
+func (g *clientGuard) closeRejected(verify func([][]*x509.Certificate) error) {
 	for c, chains := range g.chains {
 		if chains == nil {
 			continue
 		}
-		if err := g.verifier.verify(chains); err != nil {
+		if err := verify(chains); err != nil {
 			g.log.Warn("closed a connection because its certificate is no longer accepted",
 				"remote-addr", c.RemoteAddr(), "error", err)
 			delete(g.chains, c)
@@ -112,12 +112,15 @@ func (g *clientGuard) admit(conn net.Conn, chains [][]*x509.Certificate) error {
 	return nil
 }
 
-// run reloads the files periodically until ctx ends.
+// run periodically reloads the files and closes the connections whose certificates have expired, until ctx ends.
 func (g *clientGuard) run(ctx context.Context) {
 	for tick := time.Tick(reloadInterval); ; {
 		select {
 		case <-tick:
 			_, _ = g.reload() // the reloader logs failures
+			g.mu.Lock()
+			g.closeRejected(checkExpiry)
+			g.mu.Unlock()
 		case <-ctx.Done():
 			return
 		}

@@ -170,6 +170,14 @@ func rejectEtcdDir(dir string) error {
 		"choose another one with --data-dir, and use castaway restore to import etcd's data", dir)
 }
 
+// peerURLsFile remembers Config.PeerURLs. Installers such as k3s give them only at the first start, and later find their
+// member by them.
+var peerURLsFile = files.Optional{Name: "peer-urls", IsOwn: func(text []byte) bool {
+	urls := strings.Fields(string(text))
+	_, err := parseEndpoints("", urls)
+	return err == nil && len(urls) > 0
+}}
+
 // completeURLs applies the defaults of the URLs in the member list, and sorts them as etcd does.
 func (s *Server) completeURLs() {
 	c := &s.config
@@ -182,15 +190,14 @@ func (s *Server) completeURLs() {
 	}
 
 	c.PeerURLs = slices.Sorted(slices.Values(c.PeerURLs))
-	if c.Dir != "" {
-		// Installers such as k3s give the peer URLs only at the first start, and later find their member by them.
-		const name = "peer-urls"
-		text, _ := os.ReadFile(filepath.Join(c.Dir, name)) // there may be none
-		if saved := strings.Fields(string(text)); len(c.PeerURLs) == 0 || slices.Equal(saved, c.PeerURLs) {
-			c.PeerURLs = saved
-		} else if err := files.WriteFile(c.Dir, name, []byte(strings.Join(c.PeerURLs, "\n")+"\n")); err != nil {
-			c.Log.Warn("the peer URLs can't be saved: set --initial-advertise-peer-urls on every start", "error", err)
-		}
+	var saved []string
+	if text, _ := peerURLsFile.Read(c.Dir); peerURLsFile.IsOwn(text) { // there may be none
+		saved = strings.Fields(string(text))
+	}
+	if len(c.PeerURLs) == 0 || slices.Equal(saved, c.PeerURLs) {
+		c.PeerURLs = saved
+	} else if err := peerURLsFile.Write(c.Dir, []byte(strings.Join(c.PeerURLs, "\n")+"\n")); err != nil {
+		c.Log.Warn("the peer URLs can't be saved: set --initial-advertise-peer-urls on every start", "error", err)
 	}
 	if len(c.PeerURLs) == 0 {
 		c.PeerURLs = []string{api.DefaultPeerURL}
@@ -217,7 +224,7 @@ func (s *Server) startRecorder() (err error) {
 // startV2 returns the handler of the v2 API, and starts the goroutine that expires its directories.
 func (s *Server) startV2() *apiv2.Handler {
 	c := &s.config
-	if c.Compaction == (server.Compaction{}) {
+	if s.node.KeepsAllHistory() {
 		c.Log.Warn("v2 clients never compact, so the history will grow until it fills the quota: " +
 			"set --auto-compaction-retention")
 	}

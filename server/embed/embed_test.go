@@ -3,6 +3,7 @@ package embed_test
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"log/slog"
@@ -354,6 +355,31 @@ func TestPeerURLs(t *testing.T) {
 			t.Errorf("with %q, the list has %q, want %q", test.given, got, test.want)
 		}
 		check(t, s.Close())
+	}
+}
+
+func TestUsersFilesAreLeftAlone(t *testing.T) {
+	const contents = `["no final newline"]`
+	dir := t.TempDir()
+	peerURLs, record := filepath.Join(dir, "peer-urls"), filepath.Join(dir, "history.json")
+	check(t, errors.Join(os.WriteFile(peerURLs, []byte(contents), 0o600), os.WriteFile(record, []byte(contents), 0o600)))
+
+	for _, given := range [][]string{{"http://a:1"}, nil} {
+		s := start(t, embed.Config{Dir: dir, PeerURLs: given})
+		list, err := s.Client().MemberList(t.Context())
+		check(t, errors.Join(err, s.Close()))
+		if got := list.Members[0].PeerURLs; len(got) != 1 || got[0] != "http://a:1" {
+			t.Errorf("with %q, the list has %q", given, got)
+		}
+	}
+	if _, err := embed.Start(embed.Config{Dir: dir, Record: record}); err == nil || !strings.Contains(err.Error(), "isn't a recording") {
+		t.Errorf("recording into the user's file: %v", err)
+	}
+
+	for _, path := range []string{peerURLs, record} {
+		if data, _ := os.ReadFile(path); string(data) != contents {
+			t.Errorf("%s contains %q", path, data)
+		}
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 	"io"
 	"os"
 	"strconv"
+	"strings"
 	"sync"
 	"time"
 
@@ -44,6 +45,13 @@ func newRecorder(node *server.Node, name string, onError func(error)) (*recorder
 	file, err := os.OpenFile(name, os.O_RDWR|os.O_CREATE, 0o600)
 	if err != nil {
 		return nil, err
+	}
+
+	// A recording begins like this, although a crash might have cut even that short.
+	const lineStart = `{"type":"invoke",`
+	start := make([]byte, len(lineStart))
+	if n, _ := file.ReadAt(start, 0); !strings.HasPrefix(lineStart, string(start[:n])) {
+		return nil, errors.Join(fmt.Errorf("%s exists and isn't a recording: choose a new file", name), file.Close())
 	}
 
 	size, err := truncatePartialLine(file)

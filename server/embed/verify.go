@@ -65,6 +65,18 @@ func (v *clientVerifier) verify(chains [][]*x509.Certificate) error {
 	return nil
 }
 
+// checkExpiry returns an error once each of a client's chains contains an expired certificate. The authority at the end
+// of a chain doesn't count, because the CA file may have a renewed certificate for it by now.
+func checkExpiry(chains [][]*x509.Certificate) error {
+	isExpired := func(c *x509.Certificate) bool { return time.Now().After(c.NotAfter) }
+	for _, chain := range chains {
+		if !slices.ContainsFunc(chain[:max(1, len(chain)-1)], isExpired) {
+			return nil
+		}
+	}
+	return fmt.Errorf("the certificate of %q or of its issuer has expired", chains[0][0].Subject)
+}
+
 // isAuthority reports whether c belongs to a trusted authority. It compares only the name and the key, so renewing an
 // authority's certificate doesn't disconnect its clients.
 func (v *clientVerifier) isAuthority(c *x509.Certificate) bool {

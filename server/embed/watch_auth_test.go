@@ -8,12 +8,16 @@ import (
 	"strings"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/coder/websocket"
 	"github.com/coder/websocket/wsjson"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/metadata"
 
+	"github.com/castaway-kv/castaway/internal/certtest"
+	"github.com/castaway-kv/castaway/internal/goruntime"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/auth"
 	"github.com/castaway-kv/castaway/kv/watch"
@@ -130,6 +134,71 @@ func TestRevocationEndsWaitsForLocksAndElections(t *testing.T) {
 		s.allowed(s.c.RoleRevokePermission(s.root, "tenant", "q/", "q0"))
 		for range cap(ended) {
 			s.denied(nil, <-ended)
+		}
+	})
+}
+
+// A watch of etcd's client waits for this global channel, which would stall virtual time.
+func init() { goruntime.EtcdValCtxCh = nil }
+
+func TestExpiredJWTEndsStreams(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		options := "jwt,sign-method=HS256,ttl=1m,priv-key=" + certtest.TempFile(t, []byte("secret"))
+		s := start(t, embed.Config{Auth: embed.Auth{Token: options, BcryptCost: 4}})
+		enableForAlice(t, s.Client())
+		put := func(value string) {
+			check(t, errOf(s.Node().Do(server.WithFullAccess(t.Context()), kv.PutRequest{Key: "app/e/k", Value: value})))
+		}
+
+		login, err := s.Client().Authenticate(t.Context(), "alice", alicePassword)
+		check(t, err)
+		withToken := metadata.AppendToOutgoingContext(t.Context(), "token", login.Token)
+		byToken := s.Client().Watch(withToken, "app/e/k")
+		observer, err := s.Client().ActiveConnection().NewStream(withToken, &grpc.StreamDesc{ServerStreams: true},
+			"/v3electionpb.Election/Observe")
+		check(t, err)
+		check(t, observer.SendMsg(&coordination.LeaderRequest{Name: []byte("app/e")}))
+
+		alice, err := s.NewClient(clientv3.Config{Username: "alice", Password: alicePassword})
+		check(t, err)
+		defer alice.Close() //nolint:errcheck // the server closes too
+		byPassword := alice.Watch(t.Context(), "app/e/k")
+
+		time.Sleep(59 * time.Second)
+		put("early")
+		check(t, observer.RecvMsg(new(coordination.LeaderResponse)))
+		for _, events := range []clientv3.WatchChan{byToken, byPassword} {
+			if r := <-events; len(r.Events) != 1 {
+				t.Errorf("before the token expires, a watch receives %+v", r)
+			}
+		}
+
+		time.Sleep(2 * time.Second)
+		put("secret")
+		for r := range byToken {
+			if len(r.Events) > 0 {
+				t.Fatalf("after its token has expired, a watch receives %+v", r)
+			}
+		}
+		if err := observer.RecvMsg(new(coordination.LeaderResponse)); err == nil || !strings.Contains(err.Error(), "expired") {
+			t.Errorf("the observer receives the error %v", err)
+		}
+		// etcd's client logs in again by itself, and misses nothing.
+		if r := <-byPassword; len(r.Events) != 1 || string(r.Events[0].Kv.Value) != "secret" {
+			t.Errorf("a client with a password receives %+v", r)
+		}
+	})
+}
+
+// Using a simple token renews it, but a client that only watches never does.
+func TestWatchOutlivesSimpleToken(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := startTarget(t, embed.Config{})
+		events := s.c.Watch(s.tenant, "own")
+		time.Sleep(time.Hour)
+		check(t, errOf(s.Node().Do(server.WithFullAccess(t.Context()), kv.PutRequest{Key: "own"})))
+		if r := <-events; len(r.Events) != 1 {
+			t.Errorf("the watch receives %+v", r)
 		}
 	})
 }

@@ -6,7 +6,7 @@
 //
 //	key        revision '_' sub-revision, and 't' for a deletion → mvccpb.KeyValue
 //	lease      ID → ID and TTL
-//	meta       storageVersion; scheduledCompactRev and finishedCompactRev, as in the keys of "key"
+//	meta       storageVersion; scheduledCompactRev and finishedCompactRev, as in the keys of "key"; castawayHistory
 //	auth       authEnabled and authRevision
 //	authUsers  name → authpb.User, with the hash of the password
 //	authRoles  name → authpb.Role
@@ -25,6 +25,8 @@ var (
 	leaseBucket, metaBucket = []byte("lease"), []byte("meta")
 
 	versionKey = []byte("storageVersion")
+	// historyKey holds machine.Machine.HistorySetting. etcd ignores it.
+	historyKey = []byte("castawayHistory")
 	// compactionKeys hold the scheduled and the finished compaction revision, which differ while etcd is compacting.
 	compactionKeys = [][]byte{[]byte("scheduledCompactRev"), []byte("finishedCompactRev")}
 )

@@ -86,6 +86,7 @@ func Load(path string, o Options) (state *machine.Machine, err error) {
 		if state, err = o.readState(tx); err != nil {
 			return fmt.Errorf("%w: %w", ErrInconsistent, err)
 		}
+		state.HistorySetting = string(tx.Bucket(metaBucket).Get(historyKey))
 		return nil
 	})
 	return state, err

@@ -15,6 +15,7 @@ import (
 
 	"github.com/castaway-kv/castaway/kv/machine"
 	"github.com/castaway-kv/castaway/server/internal/etcdformat"
+	"github.com/castaway-kv/castaway/server/internal/files"
 )
 
 const (
@@ -30,8 +31,7 @@ const (
 func Save(
 	ctx context.Context, state *machine.Machine, dir string, send func(part []byte, remaining int64) error,
 ) error {
-	// A node removes files with this suffix from its directory when it starts.
-	file, err := os.CreateTemp(dir, "castaway-snapshot-*.part")
+	file, err := os.CreateTemp(dir, files.ScratchPattern)
 	if err != nil {
 		return tempFileError(dir, err)
 	}
@@ -90,6 +90,9 @@ func writeBuckets(ctx context.Context, db *bbolt.DB, state *machine.Machine) err
 
 	meta := batch{db: db, bucket: metaBucket}
 	meta.put(versionKey, []byte(storageVersion))
+	if state.HistorySetting != "" {
+		meta.put(historyKey, []byte(state.HistorySetting))
+	}
 	// A store that was never compacted reports -1.
 	if compacted := store.Compacted(); compacted >= 0 {
 		for _, key := range compactionKeys {

@@ -1,10 +1,9 @@
 package standalone
 
 import (
+	"bytes"
 	"cmp"
 	"encoding/json"
-	"os"
-	"path/filepath"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -26,41 +25,44 @@ type ageMark struct {
 	Revision kv.Revision `json:"revision"`
 }
 
+// agesFile holds the marks of a directory.
+var agesFile = files.Optional{Name: "ages.json", IsOwn: func(data []byte) bool {
+	var marks []ageMark
+	_ = json.Unmarshal(data, &marks) // the comparison fails then
+	encoded, _ := json.Marshal(marks)
+	return len(marks) > 0 && bytes.Equal(encoded, data)
+}}
+
 func (t *ageTable) list() []ageMark { return *cmp.Or(t.marks.Load(), new([]ageMark)) }
 
 // load reads the saved marks of a store that is at the given revision.
-func (t *ageTable) load(c *Config, revision kv.Revision) {
-	if c.Dir == "" {
-		return
-	}
-
+func (t *ageTable) load(dir string, revision kv.Revision) {
 	var marks []ageMark
 	isAhead := func(m ageMark) bool { return m.Revision > revision || m.Time.After(time.Now()) } // as after a repair
-	data, _ := os.ReadFile(filepath.Join(c.Dir, files.AgesFile))
-	if json.Unmarshal(data, &marks) == nil && !slices.ContainsFunc(marks, isAhead) {
+	data, _ := agesFile.Read(dir)
+	if agesFile.IsOwn(data) && json.Unmarshal(data, &marks) == nil && !slices.ContainsFunc(marks, isAhead) {
 		t.marks.Store(&marks)
 	}
 }
 
 // add notes the current revision.
-func (t *ageTable) add(c *Config, revision kv.Revision) {
+func (t *ageTable) add(dir string, r *retention, revision kv.Revision) {
 	const maxMarksPerAge = 100
 	marks := slices.Clone(t.list())
 	now := time.Now()
-	age := c.Compaction.Age
 	switch n := len(marks); {
 	case n > 0 && marks[n-1].Revision == revision:
 		return
-	case n > 1 && now.Sub(marks[n-2].Time) < age/maxMarksPerAge:
+	case n > 1 && now.Sub(marks[n-2].Time) < r.Age/maxMarksPerAge:
 		marks = marks[:n-1]
 	}
 
-	expired := t.revisionAt(now.Add(-c.scheduledAge()))
+	expired := t.revisionAt(now.Add(-r.scheduledAge()))
 	marks = append(marks, ageMark{now, revision})
 	marks = slices.DeleteFunc(marks, func(m ageMark) bool { return m.Revision < expired })
 	t.marks.Store(&marks)
-	if data, err := json.Marshal(marks); err == nil && c.Dir != "" {
-		_ = files.WriteFile(c.Dir, files.AgesFile, data) // the older file is still true
+	if data, err := json.Marshal(marks); err == nil {
+		_ = agesFile.Write(dir, data) // the older file is still true
 	}
 }
 

@@ -59,8 +59,9 @@ func isMaintenance(request kv.Request) bool {
 type compactor struct {
 	// log is throttled, because a short retention makes compactions frequent.
 	log *throttle.Log
-	// hasWritten is set by the first write of a client. Imports, expiring leases, and maintenance don't count.
-	hasWritten atomic.Bool
+	// mayCompact is set by the first write of a client, because a process that only reads must leave the history alone.
+	// Imports, expiring leases, and maintenance don't count. A server that was told to compact has it set from the start.
+	mayCompact atomic.Bool
 	// isDue makes the next write check the history. That visits all watch streams, which is too slow for every write.
 	isDue atomic.Bool
 	// idleCheck holds a token while checkWhenIdle has a reason to check the history.
@@ -132,21 +133,18 @@ func (c *compactor) wait() {
 	<-c.busy
 }
 
-// mayCompact reports whether the node may compact on its own. A process that only reads must leave the history alone,
-// except for a server that was told to compact on etcd's schedule.
-func (n *Node) mayCompact() bool { return n.compactor.hasWritten.Load() || n.config.EtcdSchedule }
-
 // oldestRetained returns the first revision that the node must keep.
 func (n *Node) oldestRetained() kv.Revision {
-	if age := n.config.Compaction.Age; age > 0 {
-		return n.ages.revisionAt(time.Now().Add(-age))
+	r := n.history()
+	if r.Age > 0 {
+		return n.ages.revisionAt(time.Now().Add(-r.Age))
 	}
-	return n.status.Load().Revision - kv.Revision(n.config.Compaction.Revisions)
+	return n.status.Load().Revision - kv.Revision(r.Revisions)
 }
 
 // oldestScheduled returns the first revision that compactEvery keeps.
 func (n *Node) oldestScheduled() kv.Revision {
-	if age := n.config.scheduledAge(); age > 0 {
+	if age := n.history().scheduledAge(); age > 0 {
 		return n.ages.revisionAt(time.Now().Add(-age))
 	}
 	return n.oldestRetained()
@@ -156,9 +154,9 @@ func (n *Node) oldestScheduled() kv.Revision {
 //
 // etcd compacts once per period, which is the retention or an hour, whichever is shorter. It uses a revision that it
 // has noted up to a tenth of a period too early. So just before a compaction, it has 1.1 periods beyond the retention.
-func (c *Config) scheduledAge() time.Duration {
-	age := c.Compaction.Age
-	if !c.EtcdSchedule {
+func (r *retention) scheduledAge() time.Duration {
+	age := r.Age
+	if !r.etcdSchedule {
 		return age
 	}
 	period := min(age, time.Hour)
@@ -243,7 +241,7 @@ func (n *Node) planCompaction(growth int64) kv.Revision {
 	fitsQuota := history.bytes < history.room
 
 	budget := history.budget()
-	if n.config.EtcdSchedule && !n.isDiskSmall() {
+	if n.history().etcdSchedule && !n.isDiskSmall() {
 		if fitsQuota { // until the write would exceed the quota, only the timer compacts
 			return 0
 		}
@@ -266,7 +264,7 @@ func (n *Node) planCompaction(growth int64) kv.Revision {
 // it first.
 func (n *Node) limitHistory(ctx context.Context) {
 	c := &n.compactor
-	if !c.isDue.Load() || !n.mayCompact() {
+	if !c.isDue.Load() || !c.mayCompact.Load() || n.KeepsAllHistory() {
 		return
 	}
 	select {
@@ -313,7 +311,7 @@ func (n *Node) compact(ctx context.Context, revision kv.Revision) error {
 	if revision <= max(1, n.Status().Compacted) { // revision 1 is the empty store
 		return nil
 	}
-	if n.config.Compaction.Recent {
+	if n.history().Recent {
 		n.awaitWatchers(revision)
 	}
 
@@ -348,25 +346,28 @@ func (n *Node) awaitWatchers(revision kv.Revision) {
 	}
 }
 
-// startCompactionTimers starts the compactions that no write triggers. Those of etcd's settings have etcd's intervals.
-func (n *Node) startCompactionTimers() {
-	if !n.config.Compaction.KeepAll {
-		n.workers.Go(n.checkWhenIdle)
+// startCompactionTimer starts the periodic compactions of the node's history setting, which have etcd's intervals.
+func (n *Node) startCompactionTimer() {
+	r := n.history()
+	interval := 5 * time.Minute
+	if r.Age > 0 {
+		n.ages.load(n.config.Dir, n.Status().Revision)
+		interval = max(time.Millisecond, min(time.Hour, r.Age)/10)
 	}
 
-	switch c := n.config.Compaction; {
-	case c.Revisions > 0:
-		n.workers.Go(func() { n.compactEvery(5*time.Minute, func() {}) })
-	case c.Age > 0:
-		n.ages.load(&n.config, n.Status().Revision)
-		interval := max(time.Millisecond, min(time.Hour, c.Age)/10)
-		n.workers.Go(func() { n.compactEvery(interval, func() { n.ages.add(&n.config, n.Status().Revision) }) })
+	if r.Age > 0 || r.Revisions > 0 {
+		n.locked(func() { n.workers.Go(func() { n.compactEvery(interval, r) }) }) // unless Close is waiting already
 	}
 }
 
-// compactEvery discards the optional history at each interval, until the node stops. It calls noteTime first, at each
-// interval, and last.
-func (n *Node) compactEvery(interval time.Duration, noteTime func()) {
+// compactEvery discards the optional history at each interval, until the node stops or r is no longer its setting.
+func (n *Node) compactEvery(interval time.Duration, r *retention) {
+	noteTime := func() {
+		if r.Age > 0 && r == n.history() {
+			n.ages.add(n.config.Dir, r, n.Status().Revision)
+		}
+	}
+
 	defer noteTime()
 	for ticks := time.Tick(interval); ; {
 		noteTime()
@@ -375,7 +376,10 @@ func (n *Node) compactEvery(interval time.Duration, noteTime func()) {
 			return
 		case <-ticks:
 		}
-		if !n.mayCompact() {
+		if r != n.history() {
+			return
+		}
+		if !n.compactor.mayCompact.Load() {
 			continue
 		}
 

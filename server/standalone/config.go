@@ -28,8 +28,8 @@ type Config struct {
 	OnSync func(seconds float64)
 
 	// EtcdSchedule keeps all the history that etcd would keep with the same Compaction, unless space is short. etcd
-	// compacts only at intervals, and its clients rely on the history in between. With the zero Compaction, the node
-	// then keeps everything, whatever its directory remembers.
+	// compacts only at intervals, and its clients rely on the history in between. It also makes KeepAll the
+	// default.
 	EtcdSchedule bool
 
 	// snapshotBytes lets tests override how many bytes the WAL must grow by before the next snapshot.

@@ -136,7 +136,9 @@ func TestSnapshotOfAnotherStore(t *testing.T) {
 	paths, _ := filepath.Glob(filepath.Join(dir, "snapshot", "*"))
 	original, _ := os.ReadFile(paths[0])
 	var sameSize bytes.Buffer
-	if err := cmp.Or(other.Export(t.Context(), &sameSize), os.WriteFile(paths[0], sameSize.Bytes(), 0o600)); err != nil {
+	state := stateOf(t, other)
+	state.HistorySetting = "" // as in a data directory
+	if err := cmp.Or(state.Save(&sameSize), os.WriteFile(paths[0], sameSize.Bytes(), 0o600)); err != nil {
 		t.Fatal(err)
 	}
 	if sameSize.Len() != len(original) {

@@ -34,20 +34,22 @@ func (n *Node) Export(ctx context.Context, w io.Writer) error {
 	return state.Save(w)
 }
 
-// prepareImport makes a state from elsewhere fit to be written to, after bump has been added to its revision.
-func prepareImport(state *machine.Machine, bump kv.Revision) error {
+// prepareImport makes a state from elsewhere fit to be written to, after bump has been added to its revision. It takes
+// the history setting out of the state, because a data directory keeps that in historyFile.
+func prepareImport(state *machine.Machine, bump kv.Revision) (historySetting string, err error) {
 	if revision := state.Store().Revision(); revision > maxImportedRevision-bump {
-		return fmt.Errorf("the store would begin at revision %d: %w", uint64(revision)+uint64(bump), ErrRevisionTooHigh)
+		return "", fmt.Errorf("the store would begin at revision %d: %w", uint64(revision)+uint64(bump), ErrRevisionTooHigh)
 	}
 	if revision := new(state.Auth()).Revision(); revision > maxImportedRevision {
-		return fmt.Errorf("the users and roles are at revision %d: %w", revision, ErrRevisionTooHigh)
+		return "", fmt.Errorf("the users and roles are at revision %d: %w", revision, ErrRevisionTooHigh)
 	}
 
 	// The alarms concern the member and the disk that the state comes from.
 	for _, a := range state.Alarms() {
 		_, _ = state.Apply(0, kv.AlarmRequest{Action: kv.DisarmAlarm, Member: a.Member, Alarm: a.Alarm}) // can't fail
 	}
-	return nil
+	historySetting, state.HistorySetting = state.HistorySetting, ""
+	return historySetting, nil
 }
 
 // Import implements server.Node.Import.
@@ -63,7 +65,8 @@ func (n *Node) Import(ctx context.Context, r io.Reader) error {
 		return fmt.Errorf("the export has authentication enabled, which would lock you out; "+
 			"use castaway restore: %w", err)
 	}
-	if err := prepareImport(state, 0); err != nil {
+	historySetting, err := prepareImport(state, 0)
+	if err != nil {
 		return err
 	}
 	_, _ = state.Apply(0, kv.LeaseCheckpointRequest{Time: n.wallTime()}) // as in resumeLeases; it can't fail
@@ -77,6 +80,7 @@ func (n *Node) Import(ctx context.Context, r io.Reader) error {
 		return err
 	}
 
+	n.adoptHistory(historySetting) // before the data is durable, so that a crash can't leave it with another setting
 	err = n.awaitReply(ctx, pending).Err
 	if err == nil {
 		err = n.Defragment(ctx)

@@ -34,16 +34,19 @@ func (n *Node) ReclaimSpace(ctx context.Context) error {
 	return n.reclaimSpace(ctx, n.Status().Revision, smallestPut())
 }
 
-// State returns an independent copy of the node's state, without its watchers.
+// State returns an independent copy of the node's state, without its watchers, for a backup.
 func (n *Node) State(context.Context) (state *machine.Machine, err error) {
 	if !n.locked(func() { state = n.replica.Machine().CloneState() }) {
 		return nil, ErrStopped
+	}
+	if r := n.history(); r.isChosen {
+		state.HistorySetting = r.encode()
 	}
 	return state, nil
 }
 
 // ScratchDir returns a directory within the data directory for a temporary file of the given size. The next start
-// removes the files there whose names end in ".part". It fails if the file would take the space that writes need.
+// removes the files there that match files.ScratchPattern. It fails if the file would take the space that writes need.
 func (n *Node) ScratchDir(bytes int64) (string, error) {
 	if n.config.Dir == "" {
 		return "", errors.New("there is no data directory to use instead")

@@ -106,7 +106,7 @@ func (n *Node) addHold(reader uint64, revision kv.Revision, terms holdTerms) {
 // holdForNextRead holds the revision of a read that has succeeded, if that read may be part of a loop.
 func (n *Node) holdForNextRead(request kv.Request, response kv.Response) {
 	r, isRange := request.(kv.RangeRequest)
-	if !isRange || n.config.Compaction.KeepAll {
+	if !isRange || n.KeepsAllHistory() {
 		return
 	}
 

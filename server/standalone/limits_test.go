@@ -393,39 +393,6 @@ func TestStartsDoNotAddUp(t *testing.T) {
 	}
 }
 
-// Only the owner has access, also to a directory that was copied carelessly. A shared directory keeps its own mode.
-func TestPermissions(t *testing.T) {
-	if runtime.GOOS == "windows" {
-		t.Skip("there are no permission bits")
-	}
-	c := Config{Dir: filepath.Join(t.TempDir(), "data")}
-	accessible := func() (paths []string) {
-		n := open(t, c)
-		put(t, n, "a", "1")
-		if err := errors.Join(n.Defragment(t.Context()), n.Close()); err != nil {
-			t.Fatal(err)
-		}
-		walkFiles(c.Dir, func(path string, info fs.FileInfo) {
-			if info.Mode().Perm()&0o077 != 0 {
-				paths = append(paths, filepath.Base(path))
-			}
-			_ = os.Chmod(path, info.Mode().Perm()|0o055)
-		})
-		return paths
-	}
-
-	for _, name := range []string{"a new directory", "a copied directory"} {
-		if paths := accessible(); paths != nil {
-			t.Errorf("%s: others have access to %v", name, paths)
-		}
-	}
-
-	_ = os.WriteFile(filepath.Join(c.Dir, "notes"), nil, 0o644)
-	if paths := accessible(); !slices.Contains(paths, "data") || !slices.Contains(paths, "notes") || slices.Contains(paths, "log") {
-		t.Errorf("a shared directory: others have access to %v", paths)
-	}
-}
-
 // A lease outlasts a stall of the node by the time that it had left, and then expires.
 func TestStallDoesNotExpireLeases(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

@@ -88,19 +88,17 @@ type Node struct {
 	storageBusySince atomic.Int64
 
 	interceptor atomic.Pointer[Interceptor]
-	compactor   compactor
-	ages        ageTable
-	updates     turns
+	retention   atomic.Pointer[retention]
+	// isHistoryUnsaved is set while the directory has yet to remember the retention.
+	isHistoryUnsaved atomic.Bool
+	compactor        compactor
+	ages             ageTable
+	updates          turns
 
 	jobs chan []wal.Encoded
 	// lastSynced is the marker for the last synced WAL record. lastMarked is the value of lastSynced that was last
 	// saved to synced.json. Only the storage goroutine may access them.
 	lastSynced, lastMarked files.Marker
-	// isCompactionUnsaved is set while the directory has yet to remember config.Compaction. After Open, only the
-	// storage goroutine may access it.
-	isCompactionUnsaved bool
-	// hasAppendedWrite is set by the storage goroutine once the log contains a client's write.
-	hasAppendedWrite bool
 
 	workers sync.WaitGroup
 	status  atomic.Pointer[Status]
@@ -144,8 +142,6 @@ func Open(config Config) (*Node, error) {
 		return nil, err
 	}
 
-	n.chooseCompaction()
-
 	n.timer = time.NewTimer(maxSleep)
 	n.wakeAt = maxSleep
 	n.workers.Go(n.runStorage)
@@ -156,9 +152,10 @@ func Open(config Config) (*Node, error) {
 		return nil, err
 	}
 
-	n.startCompactionTimers()
+	n.workers.Go(n.checkWhenIdle)
+	n.startCompactionTimer()
 	for _, a := range n.Status().Alarms {
-		if a.Alarm == kv.NoSpace && !n.config.Compaction.KeepAll { // the first write that fits disarms it
+		if a.Alarm == kv.NoSpace && !n.KeepsAllHistory() { // the first write that fits disarms it
 			continue
 		}
 		n.config.Log.Warn("an alarm is still raised: writes fail until etcdctl alarm disarm", "alarm", a.Alarm.String())
@@ -192,8 +189,12 @@ func (n *Node) open() (logFiles int, err error) {
 		return 0, err
 	}
 
-	if err := n.removeLeftovers(report); err != nil || !isNew {
-		return logFiles, err
+	if err := n.removeLeftovers(report); err != nil {
+		return 0, err
+	}
+	n.chooseHistory(isNew) // before the identity, so that a crash can't leave a new store without its setting
+	if !isNew {
+		return logFiles, nil
 	}
 	return 0, writeSmallFiles(n.storage, n.identity)
 }

@@ -5,15 +5,20 @@ import (
 	"errors"
 	"io/fs"
 	"os"
+	"slices"
 	"time"
 
 	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/kv/auth"
 	"github.com/castaway-kv/castaway/kv/machine"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/replica"
 	"github.com/castaway-kv/castaway/replica/wal"
 	"github.com/castaway-kv/castaway/server/internal/files"
 )
+
+// ErrLosesAuth is documented in package server.
+var ErrLosesAuth = errors.New("authentication might have been on, but the repair would turn it off")
 
 // RepairPlan mirrors server.RepairPlan, which documents the fields.
 type RepairPlan struct {
@@ -26,6 +31,7 @@ type RepairPlan struct {
 	CorrectsByte, SavesNothing bool
 	KeptIn                     string
 	Links                      []string
+	LosesAuth, DropAuth        bool
 
 	dir      *files.Offline
 	salvaged initialStore
@@ -72,7 +78,12 @@ func planRepair(dir *files.Offline) (*RepairPlan, error) {
 }
 
 // Apply implements server.RepairPlan.Apply.
-func (r *RepairPlan) Apply() error { return r.dir.Replace(r.salvaged.write) }
+func (r *RepairPlan) Apply() error {
+	if r.LosesAuth && !r.DropAuth {
+		return ErrLosesAuth
+	}
+	return r.dir.Replace(r.salvaged.write)
+}
 
 // Close implements server.RepairPlan.Close.
 func (r *RepairPlan) Close() error { return r.dir.Close() }
@@ -126,8 +137,22 @@ func (r *RepairPlan) salvageState() error {
 	if isLastEntry(r.dir.Path(), log, end.Index) {
 		return nil
 	}
-	r.NewRevision = unusedRevision(max(r.Revision, kv.Revision(new(state.Auth()).Revision())), time.Now())
+
+	// A store that has a root user needs just one entry to enable authentication, and that one might be the damaged one.
+	hadAuth := log.Marker.HadAuth || new(state.Auth()).User(auth.Root) != nil
+	r.LosesAuth = !r.AuthEnabled && (hadAuth || slices.ContainsFunc(readable.Entries, showsAuth))
+
+	// Each lost entry has used one revision at most.
+	lostEntries := max(r.Last, end.Index) - end.Index
+	r.NewRevision = unusedRevision(highestRevision(state)+kv.Revision(lostEntries), time.Now())
 	return state.SkipTo(r.NewRevision)
+}
+
+// showsAuth reports whether an entry enables authentication or comes from a client that has logged in.
+func showsAuth(e raft.Entry) bool {
+	in, _ := decodeEntry("", &e) // an unknown request shows nothing
+	request, _ := in.Request.(kv.AuthRequest)
+	return request.Action == kv.AuthEnable || in.Caller.Credential == auth.Token || in.Caller.Credential == auth.JWT
 }
 
 // isLastEntry reports whether the log and its marker are intact and end at index, so that a repair loses no write.
@@ -143,22 +168,6 @@ func isLastEntry(dir string, log files.Log, index raft.Index) bool {
 	}
 	found := replica.ReportLog(recovered)
 	return found.Last == index && !found.Torn && findDamage(dir, log, found) == nil
-}
-
-// unusedRevision returns a revision above any that a store can have reached before it was rolled back to salvaged.
-//
-// The files can't tell us how far it got, since the lost part may include an import or an earlier repair. The clock
-// can: no store commits a million writes per second, so its revision stays below the microseconds since 1970. If
-// the clock is clearly wrong, we fall back on the increment that etcd recommends for a restore.
-func unusedRevision(salvaged kv.Revision, now time.Time) kv.Revision {
-	const (
-		minPlausibleClock = 1 << 50 // September 2005
-		increment         = 1_000_000_000
-	)
-	if clock := kv.Revision(now.UnixMicro()); clock > max(salvaged, minPlausibleClock) && clock < maxImportedRevision {
-		return clock
-	}
-	return salvaged + increment
 }
 
 // longestPrefix returns the parts of the newest recoverable state: a snapshot, which is zero for the empty state, and

@@ -3,6 +3,7 @@ package standalone
 import (
 	"bytes"
 	"errors"
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -11,6 +12,7 @@ import (
 	"github.com/castaway-kv/castaway/kv/auth"
 	"github.com/castaway-kv/castaway/kv/watch"
 	"github.com/castaway-kv/castaway/server/frontend"
+	"github.com/castaway-kv/castaway/server/internal/files"
 )
 
 // damagedAt closes n and returns its files, with the record that contains text damaged.
@@ -38,6 +40,7 @@ func openRepaired(t *testing.T, damaged image) *Node {
 	if err != nil || plan == nil {
 		t.Fatalf("there is no plan: %v", err)
 	}
+	plan.DropAuth = true
 	if err := errors.Join(plan.Apply(), plan.Close()); err != nil {
 		t.Fatal(err)
 	}
@@ -94,14 +97,131 @@ func TestRepeatedRepairsReuseNoRevision(t *testing.T) {
 	})
 }
 
-func TestUnusedRevisionWithWrongClock(t *testing.T) {
-	for _, year := range []int{1900, 1970, 1971, 2030, 2200} {
-		for _, salvaged := range []kv.Revision{1, 5e9, 3e15, maxImportedRevision} {
-			got := unusedRevision(salvaged, time.Date(year, 1, 1, 0, 0, 9, 0, time.UTC))
-			if got < salvaged+1e9 || got >= 1<<53 {
-				t.Errorf("in %d, revision %d is followed by %d", year, salvaged, got)
+func TestUnusedRevision(t *testing.T) {
+	for _, year := range []int{1900, 1970, 1971, 2026, 2030, 2056, 2200} {
+		now := time.Date(year, 1, 1, 0, 0, 9, 0, time.UTC)
+		for _, used := range []kv.Revision{1, 5e9, 9e13, 1.7e15, 3e15, maxImportedRevision} {
+			got := unusedRevision(used, now)
+			if got <= used || got >= 1<<53 || (got >= minLongRevision) != (used >= minLongRevision) {
+				t.Errorf("in %d, revision %d is followed by %d", year, used, got)
+			}
+			if later := unusedRevision(used, now.Add(time.Second)); later < got+100_000 {
+				t.Errorf("in %d, rollbacks to %d that are a second apart jump to %d and %d", year, used, got, later)
 			}
 		}
+	}
+}
+
+// The clock stands still in this test, so the writes outrun it at once.
+func TestRepairsUnderHeavyWritesStayShort(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		time.Sleep(time.Until(time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC)))
+		n := open(t, Config{Dir: t.TempDir()})
+		for range 40 {
+			put(t, n, "k", "DAMAGED")
+			for range 20 {
+				put(t, n, "k", "lost")
+			}
+			highest := n.Status().Revision
+
+			n = openRepaired(t, damagedAt(t, n, "DAMAGED"))
+			if got := n.Status().Compacted; got <= highest || got >= minLongRevision {
+				t.Fatalf("after revision %d, the store is compacted at %d", highest, got)
+			}
+			put(t, n, "k", "kept")
+			time.Sleep(100 * time.Microsecond) // half of the revisions that the next round loses
+		}
+	})
+}
+
+func TestSafeRestartReusesNoRevision(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		time.Sleep(time.Until(time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC)))
+		n := open(t, Config{})
+		put(t, n, "balance", "100")
+		backup, _ := n.State(t.Context())
+
+		for range 3 { // the same backup each time
+			put(t, n, "balance", "90")
+			lost := n.Status().Revision
+
+			dir := t.TempDir()
+			for range 2 { // as if the first attempt had been killed just before it could say that it was done
+				time.Sleep(time.Second)
+				if err := Restore(dir, backup.Clone(), SafeRestart); err != nil {
+					t.Fatal(err)
+				}
+			}
+			if err := Restore(dir, backup.Clone(), 0); !errors.Is(err, ErrNotEmpty) {
+				t.Errorf("an exact copy into the same directory: %v", err)
+			}
+
+			n = open(t, Config{Dir: dir})
+			if got := n.Status().Revision; got <= lost || got >= minLongRevision || count(t, n, "balance") != 1 {
+				t.Errorf("revision %d is followed by %d", lost, got)
+			}
+			for event, err := range n.Watch(t.Context(), watch.CreateRequest{Span: kv.Prefix(""), Start: lost + 1}) {
+				if !errors.Is(err, kv.ErrCompacted) {
+					t.Fatalf("the resumed watch yields %+v, %v", event, err)
+				}
+			}
+		}
+	})
+}
+
+func TestRepairKeepsProtectedStoreClosed(t *testing.T) {
+	addRoot := []kv.Request{
+		kv.AuthRequest{Action: kv.UserAdd, User: "root"},
+		kv.AuthRequest{Action: kv.UserGrantRole, User: "root", Role: "root"},
+	}
+	enable := []kv.Request{kv.AuthRequest{Action: kv.AuthEnable}}
+	damage := []kv.Request{kv.PutRequest{Key: "k", Value: "DAMAGED"}}
+	cutLog := func(m image) {
+		for name, data := range m {
+			if before, _, found := bytes.Cut(data, []byte("EAMAGED")); found {
+				m[name] = before
+			}
+		}
+	}
+	forgetInMarker := func(m image) {
+		m[files.MarkerFile] = bytes.Replace(m[files.MarkerFile], []byte(`"had_auth":true,`), nil, 1)
+	}
+
+	for name, c := range map[string]struct {
+		requests  []kv.Request
+		edits     []func(image)
+		losesAuth bool
+	}{
+		"never enabled":        {damage, nil, false},
+		"enabled before":       {slices.Concat(addRoot, enable, damage), nil, false},
+		"known from the log":   {slices.Concat(damage, addRoot, enable), []func(image){forgetInMarker}, true},
+		"known from the mark":  {slices.Concat(damage, addRoot, enable), []func(image){cutLog}, true},
+		"known from its users": {slices.Concat(addRoot, damage, enable), []func(image){cutLog, forgetInMarker}, true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			n := open(t, Config{Dir: t.TempDir()})
+			put(t, n, "secret", "1")
+			for _, r := range c.requests {
+				if _, err := n.Do(WithFullAccess(t.Context()), r); err != nil {
+					t.Fatal(err)
+				}
+			}
+			damaged := damagedAt(t, n, "DAMAGED")
+			for _, edit := range c.edits {
+				edit(damaged)
+			}
+
+			dir := t.TempDir()
+			damaged.write(t, dir)
+			plan, err := PlanRepair(dir)
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer plan.Close() //nolint:errcheck // the directory is temporary
+			if err := plan.Apply(); errors.Is(err, ErrLosesAuth) != c.losesAuth || (err == nil) == c.losesAuth {
+				t.Errorf("the repair returns %v", err)
+			}
+		})
 	}
 }
 

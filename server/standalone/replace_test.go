@@ -14,6 +14,7 @@ import (
 
 	"github.com/castaway-kv/castaway/internal/depth"
 	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/server/internal/files"
 )
 
@@ -156,7 +157,11 @@ func TestInterruptedRestore(t *testing.T) {
 	useTmpfs(t)
 	n := open(t, Config{})
 	put(t, n, "a", "1")
-	r := replacement{want: allPairs(t, n), command: func(dir *files.Offline) error { return restore(dir, stateOf(t, n)) }}
+	r := replacement{want: allPairs(t, n), command: func(dir *files.Offline) error {
+		store := initialStore{identity: newIdentity(), state: stateOf(t, n), last: raft.Position{Term: 1, Index: 1}}
+		store.historySetting, _ = prepareImport(store.state, 0)
+		return store.restore(dir, SafeRestart)
+	}}
 
 	r.setUp = func(string) {}
 	t.Run("absent", r.interruptEverywhere)
@@ -203,6 +208,7 @@ func TestInterruptedRepair(t *testing.T) {
 	}
 	r.old = readImage(t, n.config.Dir)
 	delete(r.old, "lock")
+	delete(r.old, files.HistoryFile)
 	for name, data := range r.old {
 		r.old[name] = bytes.ReplaceAll(data, []byte("lost0"), []byte("XXXXX"))
 	}

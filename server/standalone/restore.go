@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"time"
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/machine"
@@ -18,41 +19,54 @@ import (
 // ErrNotEmpty is documented in package server.
 var ErrNotEmpty = errors.New("the directory is not empty, and nothing was changed")
 
+// SafeRestart is documented in package server.
+const SafeRestart kv.Revision = -1
+
 // Restore implements server.Restore.
-func Restore(path string, state *machine.Machine, bump kv.Revision) error {
-	if err := prepareImport(state, bump); err != nil {
+func Restore(path string, state *machine.Machine, bump kv.Revision) (err error) {
+	store := initialStore{identity: newIdentity(), state: state, last: raft.Position{Term: 1, Index: 1}}
+	if store.historySetting, err = prepareImport(state, max(0, bump)); err != nil {
 		return err
-	}
-	if bump > 0 {
-		if err := state.Store().BumpRevision(bump); err != nil {
-			return err
-		}
 	}
 
 	dir, err := files.OpenOffline(path, nil)
 	if err != nil {
 		return err
 	}
-	return cmp.Or(restore(dir, state), dir.Close())
+	return cmp.Or(store.restore(dir, bump), dir.Close())
 }
 
-// restore gives an empty directory a store with the given state.
-func restore(dir *files.Offline, state *machine.Machine) error {
+// restore puts s into an empty directory, after raising its revision as bump says.
+func (s *initialStore) restore(dir *files.Offline, bump kv.Revision) error {
 	if err := dir.FinishReplace(); err != nil {
 		return err
 	}
+	isEmpty, err := dir.IsEmpty()
+	if err != nil {
+		return err
+	}
 
-	store := initialStore{identity: newIdentity(), state: state, last: raft.Position{Term: 1, Index: 1}}
-	switch isEmpty, err := dir.IsEmpty(); {
+	// An earlier attempt may have been interrupted too late to matter. If so, it has chosen the revision.
+	var found Report
+	if !isEmpty {
+		found, _ = verify(dir) // a directory that isn't intact doesn't hold s
+	}
+	switch used := highestRevision(s.state); {
+	case bump > 0:
+		err = s.state.Store().BumpRevision(bump)
+	case bump == SafeRestart && found.Revision > used:
+		err = s.state.SkipTo(found.Revision)
+	case bump == SafeRestart:
+		err = s.state.SkipTo(unusedRevision(used, time.Now()))
+	}
+
+	switch {
 	case err != nil:
 		return err
 	case isEmpty:
-		return dir.Replace(store.write)
-	}
-
-	// An earlier attempt may have been interrupted too late to matter.
-	if isDone, err := store.isIn(dir); isDone || err != nil {
-		return err
+		return dir.Replace(s.write)
+	case found.Last == s.last && s.hasSnapshotIn(dir.Path()): // and no node has used it
+		return nil
 	}
 	return fmt.Errorf("%s: %w", dir.Path(), ErrNotEmpty)
 }
@@ -61,6 +75,8 @@ func restore(dir *files.Offline, state *machine.Machine) error {
 type initialStore struct {
 	identity Identity
 	state    *machine.Machine
+	// historySetting is the content of historyFile, or "" to write none.
+	historySetting string
 	// last is the position of the snapshot in the Raft log. Its index is not 0, which would mean that there is none.
 	last raft.Position
 }
@@ -75,6 +91,11 @@ func (s *initialStore) encode(w io.Writer) (raft.Base, error) {
 func (s *initialStore) write(dir *files.Dir) error {
 	if err := writeSmallFiles(dir, s.identity); err != nil {
 		return err
+	}
+	if s.historySetting != "" {
+		if err := dir.WriteFile(files.HistoryFile, []byte(s.historySetting)); err != nil {
+			return err
+		}
 	}
 
 	var base raft.Base
@@ -93,16 +114,14 @@ func (s *initialStore) write(dir *files.Dir) error {
 	if err := dir.Sync(); err != nil {
 		return err
 	}
-	return dir.Mark(s.identity.marker(log[len(log)-1]))
+	marker := s.identity.marker(log[len(log)-1])
+	marker.HadAuth = new(s.state.Auth()).Enabled()
+	return dir.Mark(marker)
 }
 
-// isIn reports whether dir holds s, under any identity, and no node has used it. It returns the errors of Verify.
-func (s *initialStore) isIn(dir *files.Offline) (bool, error) {
+// hasSnapshotIn reports whether the data directory dir has a snapshot of exactly this state.
+func (s *initialStore) hasSnapshotIn(dir string) bool {
 	base, _ := s.encode(io.Discard) // only the writer can fail
-	if _, err := os.Stat(snapshotPath(dir.Path(), &base.Snapshot)); err != nil {
-		return false, nil // the directory holds something else
-	}
-
-	report, err := verify(dir)
-	return report.Last == s.last, err
+	_, err := os.Stat(snapshotPath(dir, &base.Snapshot))
+	return err == nil
 }

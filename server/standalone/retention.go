@@ -1,16 +1,26 @@
 package standalone
 
 import (
-	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"io/fs"
+	"strings"
 	"time"
 
 	"github.com/castaway-kv/castaway/server/internal/files"
 )
 
-// savedCompaction is the content of files.HistoryFile, in which a directory remembers its Compaction.
+// A store's history setting is chosen when the store is created, and afterward only by an explicit Config.Compaction.
+// The data directory remembers it, and so do backups.
+
+// historyFile holds the history setting of a directory.
+var historyFile = files.Optional{Name: files.HistoryFile, IsOwn: func(data []byte) bool {
+	c, err := decodeCompaction(string(data))
+	return err == nil && string(data) == c.encode()
+}}
+
+// savedCompaction is a Compaction in historyFile or in a backup.
 type savedCompaction struct {
 	Age       time.Duration `json:"age_ns,omitzero"`
 	Revisions int64         `json:"revisions,omitzero"`
@@ -18,65 +28,88 @@ type savedCompaction struct {
 	Recent    bool          `json:"recent,omitzero"`
 }
 
-// readCompaction returns what the directory remembers, or the zero value if it has no record.
-func readCompaction(dir string) (Compaction, error) {
-	if dir == "" {
-		return Compaction{}, nil
-	}
-	data, err := files.ReadFile(dir, files.HistoryFile)
-	if errors.Is(err, fs.ErrNotExist) {
-		return Compaction{}, nil
-	}
-	if err != nil {
-		return Compaction{}, err
-	}
+func (c Compaction) encode() string {
+	data, _ := json.Marshal(savedCompaction(c)) // can't fail
+	return string(data) + "\n"
+}
 
+// decodeCompaction is the inverse of encode. With an error it returns KeepAll, because a setting that is damaged or
+// from a newer version might keep more than any other.
+func decodeCompaction(text string) (Compaction, error) {
 	var saved savedCompaction
-	decoder := json.NewDecoder(bytes.NewReader(data))
-	decoder.DisallowUnknownFields() // a newer version's setting might keep more
-	if err := decoder.Decode(&saved); err != nil {
-		return Compaction{}, err
+	decoder := json.NewDecoder(strings.NewReader(text))
+	decoder.DisallowUnknownFields()
+	if err := cmp.Or(decoder.Decode(&saved), Compaction(saved).validate()); err != nil {
+		return Compaction{KeepAll: true}, err
 	}
-	return Compaction(saved), Compaction(saved).validate()
+	if saved == (savedCompaction{}) {
+		return Compaction{KeepAll: true}, errors.New("it contains no setting")
+	}
+	return Compaction(saved), nil
 }
 
-// chooseCompaction replaces the zero Compaction in the node's configuration with the one that applies. An explicit
-// setting is saved right away, but the server's default of keeping everything is only saved by the first write, since
-// looking at a program's store through castaway serve shouldn't change how that store works.
-func (n *Node) chooseCompaction() {
+// retention is the history setting that a node applies. It is never modified.
+type retention struct {
+	Compaction
+	// etcdSchedule is Config.EtcdSchedule, except with Compaction.Recent, which etcd doesn't have.
+	etcdSchedule bool
+	// isChosen is false if the store has no setting, so that the node's default stands in for one.
+	isChosen bool
+}
+
+// history returns the node's history setting, which an import can replace.
+func (n *Node) history() *retention { return n.retention.Load() }
+
+// KeepsAllHistory reports whether the node never compacts by itself.
+func (n *Node) KeepsAllHistory() bool { return n.history().KeepAll }
+
+// chooseHistory sets the history setting of a node that is opening its store.
+func (n *Node) chooseHistory(isNew bool) {
 	c := &n.config
-	remembered, err := readCompaction(c.Dir)
+	isExplicit := c.Compaction != Compaction{}
+	ownDefault := Compaction{KeepAll: c.EtcdSchedule, Recent: !c.EtcdSchedule}
 
-	switch {
-	case c.Compaction != Compaction{}:
-		c.EtcdSchedule = c.EtcdSchedule && !c.Compaction.Recent // etcd has no such setting
-		n.isCompactionUnsaved = c.Compaction != remembered
-		n.saveCompaction()
-	case c.EtcdSchedule:
-		c.Compaction = Compaction{KeepAll: true}
-		n.isCompactionUnsaved = c.Compaction != remembered
-	case err != nil:
-		c.Compaction = Compaction{KeepAll: true}
-		c.Log.Warn("keeping all history because "+files.HistoryFile+" is unreadable; choose a setting to replace it",
-			"data-dir", c.Dir, "error", err)
-	case remembered != Compaction{}:
-		c.Compaction = remembered
-	default:
-		c.Compaction = Compaction{Recent: true}
+	var remembered Compaction
+	data, err := historyFile.Read(c.Dir)
+	if !isNew && !errors.Is(err, fs.ErrNotExist) {
+		if remembered, err = decodeCompaction(string(data)); err != nil && !isExplicit {
+			c.Log.Warn("keeping all history because "+files.HistoryFile+" is unreadable; choose a setting to replace it",
+				"data-dir", c.Dir, "error", err)
+		}
+	}
+
+	setting := cmp.Or(c.Compaction, remembered, ownDefault)
+	n.setHistory(setting, isNew || isExplicit || remembered != Compaction{})
+	n.compactor.mayCompact.Store(isExplicit && n.history().etcdSchedule)
+	n.isHistoryUnsaved.Store(isNew || (isExplicit && string(data) != setting.encode()))
+	n.saveHistory()
+}
+
+func (n *Node) setHistory(c Compaction, isChosen bool) {
+	n.retention.Store(&retention{c, n.config.EtcdSchedule && !c.Recent, isChosen})
+}
+
+// saveHistory writes the history setting if that is due. A failure doesn't stop the node, because a store on a full
+// disk must still open so that keys can be deleted.
+func (n *Node) saveHistory() {
+	if !n.isHistoryUnsaved.Swap(false) {
+		return
+	}
+	if err := historyFile.Write(n.config.Dir, []byte(n.history().encode())); err != nil {
+		n.config.Log.Warn("the directory can't remember how much history to keep", "error", err)
+		n.isHistoryUnsaved.Store(true)
 	}
 }
 
-// saveCompaction makes the directory remember the node's Compaction. A failure doesn't stop the node, because a store
-// on a full disk must still open so that keys can be deleted.
-func (n *Node) saveCompaction() {
-	if !n.isCompactionUnsaved || n.config.Dir == "" {
+// adoptHistory takes over the history setting of a backup, unless it has none or the node was given its own.
+func (n *Node) adoptHistory(setting string) {
+	if setting == "" || n.config.Compaction != (Compaction{}) {
 		return
 	}
 
-	data, _ := json.Marshal(savedCompaction(n.config.Compaction)) // can't fail
-	if err := files.WriteFile(n.config.Dir, files.HistoryFile, append(data, '\n')); err != nil {
-		n.config.Log.Warn("the directory can't remember how much history to keep", "error", err)
-		return
-	}
-	n.isCompactionUnsaved = false
+	c, _ := decodeCompaction(setting)
+	n.setHistory(c, true)
+	n.isHistoryUnsaved.Store(true)
+	n.saveHistory()
+	n.startCompactionTimer()
 }

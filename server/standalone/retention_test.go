@@ -2,8 +2,10 @@ package standalone
 
 import (
 	"bytes"
+	"errors"
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -101,14 +103,15 @@ func TestDirectoryRemembersCompaction(t *testing.T) {
 		earlier []process
 		isWhole bool
 	}{
-		"no choice":                   {nil, false},
-		"everything":                  {[]process{choose(Compaction{KeepAll: true})}, true},
-		"revisions":                   {[]process{choose(Compaction{Revisions: 500})}, true},
-		"age":                         {[]process{choose(Compaction{Age: 24 * time.Hour})}, true},
-		"back to the default":         {[]process{choose(Compaction{KeepAll: true}), choose(Compaction{Recent: true})}, false},
-		"lowered":                     {[]process{choose(Compaction{KeepAll: true}), choose(Compaction{Revisions: 1})}, false},
-		"written through the server":  {[]process{choose(Compaction{Revisions: 1}), serve(writeOnce)}, true},
-		"examined through the server": {[]process{serve(onlyRead)}, false},
+		"no choice":                  {nil, false},
+		"everything":                 {[]process{choose(Compaction{KeepAll: true})}, true},
+		"revisions":                  {[]process{choose(Compaction{Revisions: 500})}, true},
+		"age":                        {[]process{choose(Compaction{Age: 24 * time.Hour})}, true},
+		"back to the default":        {[]process{choose(Compaction{KeepAll: true}), choose(Compaction{Recent: true})}, false},
+		"lowered":                    {[]process{choose(Compaction{KeepAll: true}), choose(Compaction{Revisions: 1})}, false},
+		"written through the server": {[]process{choose(Compaction{Revisions: 1}), serve(writeOnce)}, false},
+		"default, then the server":   {[]process{choose(Compaction{}), serve(writeOnce)}, false},
+		"created by the server":      {[]process{serve(onlyRead)}, true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -125,18 +128,93 @@ func TestDirectoryRemembersCompaction(t *testing.T) {
 	}
 }
 
-func TestServerIgnoresRememberedCompaction(t *testing.T) {
+func TestServerAppliesRememberedCompaction(t *testing.T) {
+	for _, c := range []Compaction{{}, {Revisions: 1}} {
+		synctest.Test(t, func(t *testing.T) {
+			dir := t.TempDir()
+			n := open(t, Config{Dir: dir, Compaction: c})
+			for range 3 {
+				writeOnce(t, n)
+			}
+			_ = n.Close()
+
+			if !useAndClose(t, Config{Dir: dir, EtcdSchedule: true}, onlyRead) {
+				t.Errorf("with %+v, looking through the server has discarded history", c)
+			}
+			if useAndClose(t, Config{Dir: dir, EtcdSchedule: true}, fillHistory) {
+				t.Errorf("the server has replaced %+v by its default", c)
+			}
+		})
+	}
+}
+
+// Nobody knows which program such a store was meant for, so each applies its own default and saves nothing.
+func TestStoreWithoutSettingGetsNone(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir := t.TempDir()
-		useAndClose(t, Config{Dir: dir, Compaction: Compaction{Revisions: 1}}, onlyRead)
-		if !useAndClose(t, Config{Dir: dir, EtcdSchedule: true}, fillHistory) {
-			t.Error("the server has compacted without a flag")
+		useAndClose(t, Config{Dir: dir}, writeOnce)
+		_ = os.Remove(filepath.Join(dir, files.HistoryFile))
+		for _, isServer := range []bool{true, false} {
+			isWhole := useAndClose(t, Config{Dir: dir, EtcdSchedule: isServer}, func(t *testing.T, n *Node) {
+				t.Helper()
+				fillHistory(t, n)
+				if state, _ := n.State(t.Context()); state.HistorySetting != "" {
+					t.Errorf("a backup would carry %s", state.HistorySetting)
+				}
+			})
+			if isWhole != isServer {
+				t.Errorf("server: %t, all history is kept: %t", isServer, isWhole)
+			}
 		}
 	})
 }
 
+func TestBackupCarriesCompaction(t *testing.T) {
+	for name, c := range map[string]struct {
+		source, target Compaction
+		isWhole        bool
+	}{
+		"everything":         {Compaction{KeepAll: true}, Compaction{}, true},
+		"revisions":          {Compaction{Revisions: 500}, Compaction{}, true},
+		"a day":              {Compaction{Age: 24 * time.Hour}, Compaction{}, true},
+		"a minute":           {Compaction{Age: time.Minute}, Compaction{}, false},
+		"the default":        {Compaction{}, Compaction{}, false},
+		"an option outranks": {Compaction{KeepAll: true}, Compaction{Revisions: 1}, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				source := open(t, Config{Compaction: c.source})
+				writeOnce(t, source)
+				var export bytes.Buffer
+				state, err := source.State(t.Context())
+				restored := t.TempDir()
+				if err := errors.Join(err, source.Export(t.Context(), &export), Restore(restored, state, 0)); err != nil {
+					t.Fatal(err)
+				}
+
+				// The server's default differs from the library's, and neither may prevail.
+				imported := Config{Dir: t.TempDir(), Compaction: c.target, EtcdSchedule: !c.isWhole}
+				results := []bool{
+					useAndClose(t, imported, func(t *testing.T, n *Node) {
+						t.Helper()
+						if err := n.Import(t.Context(), &export); err != nil {
+							t.Fatal(err)
+						}
+						fillHistory(t, n)
+					}),
+					useAndClose(t, Config{Dir: imported.Dir}, fillHistory),
+					useAndClose(t, Config{Dir: restored, Compaction: c.target, EtcdSchedule: !c.isWhole}, fillHistory),
+				}
+				if slices.Contains(results, !c.isWhole) {
+					t.Errorf("all history is kept after the import, a restart, and a restore: %v", results)
+				}
+			})
+		})
+	}
+}
+
 func TestUnreadableChoiceKeepsAllHistory(t *testing.T) {
-	for _, content := range []string{"", `{"keep_a`, `{"bytes":1000000000}`, `{"revisions":-1}`} {
+	for _, content := range []string{"", `{"keep_a`, `{"bytes":1000000000}`, `{"revisions":-1}`, "{}"} {
 		synctest.Test(t, func(t *testing.T) {
 			dir := t.TempDir()
 			useAndClose(t, Config{Dir: dir}, writeOnce)

@@ -146,8 +146,8 @@ func (c crash) recover(t *testing.T) error {
 		}
 	}
 
-	// Besides the three small files, there should be one snapshot, its checkpoint, and the log after that.
-	if left := readImage(t, config.Dir); len(left) != 6 {
+	// Besides the four small files, there should be one snapshot, its checkpoint, and the log after that.
+	if left := readImage(t, config.Dir); len(left) != 7 {
 		return fmt.Errorf("the files left are %q", slices.Sorted(maps.Keys(left)))
 	}
 	return nil

@@ -200,10 +200,6 @@ func (n *Node) appendAndSync(records []wal.Encoded) error {
 	if len(records) == 0 { // see addLaterRecords
 		return nil
 	}
-	if !n.hasAppendedWrite && n.compactor.hasWritten.Load() {
-		n.hasAppendedWrite = true
-		n.saveCompaction() // if this fails, updateSyncMarker retries, which doesn't slow down every write
-	}
 	if err := n.storage.Append(records); err != nil {
 		return err
 	}
@@ -227,13 +223,13 @@ func (n *Node) updateSyncMarker() error {
 		return nil
 	}
 
-	if n.hasAppendedWrite {
-		n.saveCompaction()
-	}
+	n.saveHistory() // an earlier attempt may have failed
 	if err := n.syncIfDeferred(); err != nil {
 		return err
 	}
-	if err := n.storage.Mark(n.lastSynced); err != nil {
+	marker := n.lastSynced
+	marker.HadAuth = new(n.Status().Auth).Enabled()
+	if err := n.storage.Mark(marker); err != nil {
 		return n.tolerateRefusal(err)
 	}
 	n.lastMarked = n.lastSynced

@@ -31,7 +31,7 @@ func futureExport(t *testing.T, header string) []byte {
 	if err != nil {
 		t.Fatal(err)
 	}
-	data[bytes.Index(data, []byte(header))+len(header)]++
+	data[bytes.Index(data, []byte(header))+len(header)] = 99
 	return data
 }
 

@@ -37,8 +37,8 @@ type write struct {
 func (n *Node) submitWrite(ctx context.Context, in replica.Request) (pendingReply, error) {
 	w := write{request: in.Request, bytes: int64(kv.MaxEncodedSize(in.Request) + len(in.Caller.User))}
 	if !isMaintenance(w.request) {
-		n.compactor.hasWritten.Store(true)
-		w.mayMakeSpace = !n.config.Compaction.KeepAll
+		n.compactor.mayCompact.Store(true)
+		w.mayMakeSpace = !n.KeepsAllHistory()
 	}
 	if w.mayMakeSpace {
 		n.limitHistory(ctx)

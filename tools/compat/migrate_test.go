@@ -159,7 +159,9 @@ func TestMigrationOfUsers(t *testing.T) {
 		t.Fatalf("etcd prints\n%s", indent(want))
 	}
 
-	restored := shell.succeed(t, "castaway restore theirs.db --data-dir on; castaway restore theirs.db --data-dir off --drop-auth")
+	restored := shell.succeed(t, `
+		castaway restore theirs.db --exact-copy --data-dir on
+		castaway restore theirs.db --exact-copy --data-dir off --drop-auth`)
 	if got := submatches(`users: 3, roles: 1; authentication is (\w+)`, restored); fmt.Sprint(got) != "[on off]" {
 		t.Errorf("castaway restore prints\n%s", indent(restored))
 	}
@@ -212,6 +214,9 @@ func testRestore(t *testing.T, etcd etcdctl) {
 		{"move.db --bump-revision 1000", "revision 1007, with the history from revision 1007 on; keys: 4"},
 		{"move.db --data-dir a.etcd", "a.etcd: the directory is not empty, and nothing was changed"},
 	} {
+		if !strings.Contains(c.args, "--bump-revision") {
+			c.args += " --exact-copy"
+		}
 		got := etcd.run(t, "rm -rf default.castaway; castaway restore "+c.args+"; echo $?; ls")
 		if !strings.Contains(got, c.want) ||
 			strings.Contains(got, "\ndefault.castaway\n") != strings.HasPrefix(got, "restored") {

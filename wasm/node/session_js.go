@@ -53,6 +53,7 @@ func open(o options, send func(uint32, nodewire.Reply)) *session {
 	node, err := standalone.Open(standalone.Config{
 		Dir: o.Dir, NoSync: o.NoSync, AllowUnlocked: o.AllowUnlocked, Limits: standalone.Limits{Quota: o.Quota},
 		Compaction:     standalone.Compaction{Revisions: o.History, KeepAll: o.KeepAll, Recent: o.Recent},
+		Ballast:        true,
 		KeepDeadlines:  true,      // a page may never be open for as long as a lease lasts
 		RequestTimeout: time.Hour, // a blocked event loop looks like a stalled disk, and callers can abort
 	})

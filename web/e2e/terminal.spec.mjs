@@ -96,7 +96,8 @@ test("a downloaded store loads elsewhere, and replaces data only with permission
   await expect(output(page)).toContainText("use Download and Load");
   const [file] = await Promise.all([page.waitForEvent("download"), button(page, "Download").click()]);
   const snapshot = readFileSync(await file.path());
-  runCastaway(["restore", await file.path(), "--data-dir", test.info().outputPath("restored")]);
+  const restored = test.info().outputPath("restored");
+  runCastaway(["restore", await file.path(), "--exact-copy", "--data-dir", restored]);
   const figure = "Keys by revision. color: red at revision 2, blue at revision 3";
 
   await open(other.page);

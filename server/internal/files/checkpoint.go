@@ -22,6 +22,7 @@ func (d *Dir) InsertCheckpoint(checkpoint wal.Encoded) error {
 		if err := d.writeFile(checkpointFile(checkpoint.Number), data); err != nil {
 			return err
 		}
+		d.needed.Store(filepath.Join(d.path, checkpointFile(checkpoint.Number)), nil)
 		return d.stepOn("sync name", syncDir, d.logPath())
 	})
 }

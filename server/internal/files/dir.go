@@ -8,10 +8,9 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
-	"slices"
-	"strings"
 	"sync"
 	"syscall"
+	"time"
 )
 
 // ErrClosed is returned when a Dir is used after Close.
@@ -31,9 +30,7 @@ const (
 const (
 	IdentityFile = "identity.json"
 	MarkerFile   = "synced.json"
-	// AgesFile is optional. It says how old the revisions are.
-	AgesFile = "ages.json"
-	// HistoryFile is optional. It says how much history to keep.
+	// HistoryFile is the name of an Optional file that says how much history to keep.
 	HistoryFile = "history.json"
 )
 
@@ -44,11 +41,11 @@ const (
 	snapshotDir = "snapshot"
 )
 
-// ballastFile holds disk space for the next start, which must write to the log even if the disk has filled up.
-const ballastFile = "ballast"
-
-// minFreeBesideBallast is the space that the ballast leaves to a running node, which needs 8 MiB to accept all writes.
-const minFreeBesideBallast = 12 << 20
+// ownEntries recognizes the store's entries in its subdirectories, which might also hold the user's files.
+var ownEntries = map[string]func(name string) bool{
+	logDir:      isNumbered,
+	snapshotDir: func(name string) bool { return isSnapshotName(name) || isPartialSnapshot(name) },
+}
 
 // Dir is the data directory of one member. It is safe for concurrent use.
 type Dir struct {
@@ -58,6 +55,10 @@ type Dir struct {
 	log  volumeLog
 	// marker is the content of MarkerFile.
 	marker Marker
+	// needed has the paths of the log's files and of the snapshots as its keys. lastFullCheck is when checkPresent last
+	// looked for them.
+	needed        sync.Map
+	lastFullCheck time.Time
 	// hasBallast is Options.Ballast.
 	hasBallast bool
 	// err is the first error of a write or a sync. It is permanent.
@@ -112,18 +113,21 @@ func (d *Dir) open(allowUnlocked bool) (err error) {
 
 // prepare makes the directory ready for writes, and removes what a crash has left behind.
 func (d *Dir) prepare() error {
-	_ = os.RemoveAll(filepath.Join(d.path, stagingDir)) // what an abandoned repair has left only wastes space
+	if staging := filepath.Join(d.path, stagingDir); isWorkDir(staging) {
+		// What an abandoned repair has left only wastes space.
+		_ = os.RemoveAll(filepath.Join(staging, newDir))
+		_ = os.Remove(staging)
+	}
+	d.releaseBallast()
 
 	if err := cmp.Or(makeDirs(d.logPath()), makeDirs(d.snapshotPath())); err != nil {
 		return err
 	}
-	if err := d.removePartialSnapshots(); err != nil {
+	if err := d.removeMatching(d.snapshotPath(), isPartialSnapshot); err != nil {
 		return err
 	}
 
-	_ = os.Truncate(filepath.Join(d.path, ballastFile), 0) // there may be none
 	d.growBallast(minFreeBesideBallast)
-
 	d.restrictAccess()
 	if err := d.syncParent(d.path); err != nil {
 		return err
@@ -131,32 +135,17 @@ func (d *Dir) prepare() error {
 	return d.syncDirs(d.path, d.snapshotPath())
 }
 
-// restrictAccess removes the permissions of the group and of others from the log and the snapshots, and from the whole
-// directory if nothing else uses it. That fails for files of another user, such as the root of a mounted volume. It is
-// enough that the log and snapshot directories were created with dirMode.
+// restrictAccess makes the log's volumes and the snapshots private again, as they might not be in a copy of the
+// directory. That fails for files of another user, whose permissions aren't ours to choose.
 func (d *Dir) restrictAccess() {
-	roots := []string{d.path}
-	entries, _ := os.ReadDir(d.path)
-	for _, e := range entries {
-		switch name := strings.TrimSuffix(e.Name(), partSuffix); {
-		case isStorePart(name), strings.HasPrefix(name, keptPrefix):
-		case slices.Contains([]string{lockName, ballastFile, AgesFile, HistoryFile, "peer-urls", "lost+found"}, name):
-		default: // something else uses the directory
-			roots = []string{d.logPath(), d.snapshotPath()}
-		}
-	}
-
-	for _, root := range roots {
-		// The trailing separator makes WalkDir follow a root that is a symbolic link.
-		_ = filepath.WalkDir(root+string(filepath.Separator), func(path string, e fs.DirEntry, err error) error {
-			if err != nil || e.Type() == fs.ModeSymlink {
-				return nil // continue with the other files
-			}
-			if info, err := e.Info(); err == nil && info.Mode().Perm()&^dirMode != 0 {
+	for dir, isOwn := range ownEntries {
+		names, _ := listMatching(filepath.Join(d.path, dir), isOwn)
+		for _, name := range names {
+			path := filepath.Join(d.path, dir, name)
+			if info, err := os.Stat(path); err == nil && info.Mode().Perm()&^dirMode != 0 {
 				_ = os.Chmod(path, info.Mode().Perm()&dirMode)
 			}
-			return nil
-		})
+		}
 	}
 }
 
@@ -246,18 +235,6 @@ func (d *Dir) Close() error {
 // WriteFile writes a small file in the directory, atomically and durably.
 func (d *Dir) WriteFile(name string, data []byte) error {
 	return d.mutate("writing "+name, func() error { return d.writeFile(name, data) })
-}
-
-// WriteFile is like Dir.WriteFile, for a file that a member can do without: an error does not stop it.
-func WriteFile(dir, name string, data []byte) error { return (&Dir{path: dir}).writeFile(name, data) }
-
-// ReadFile reads a file that WriteFile has written.
-func ReadFile(dir, name string) ([]byte, error) {
-	data, err := os.ReadFile(filepath.Join(dir, name))
-	if errors.Is(err, fs.ErrNotExist) { // a browser may replace a file by removing it first, and be killed in between
-		return os.ReadFile(filepath.Join(dir, name+partSuffix))
-	}
-	return data, err
 }
 
 func (d *Dir) writeFile(name string, data []byte) error {

@@ -1,16 +1,20 @@
 // Package files stores the durable state of one member in a directory on a real disk:
 //
 //	lock                         held while the member runs
-//	ballast                      reserved space, which a start on a full disk uses (Linux)
+//	ballast, castaway-ballast    reserved space, which a start on a full disk uses (Linux and Node)
 //	synced.json                  what the log must contain; see Marker
 //	identity.json                the member's IDs
 //	ages.json                    how old the revisions are, with compaction by age
-//	history.json                 how much history to keep, if anyone has chosen
+//	history.json                 how much history to keep
+//	peer-urls                    the URLs in the member list
 //	log/00000000000000000001/    a volume: records from number 1 on
 //	log/00000000000000000042/    … and from 42 on
 //	snapshot/…                   complete snapshots
 //	snapshot/….part              a snapshot that is being written
 //	damaged-1/                   the store from before a repair
+//
+// The directory may also hold the user's files, so the package changes only what it recognizes by name or, if that is a
+// common one, by its contents. See [Optional].
 //
 // A volume is a log of github.com/tidwall/wal, whose index is the number of the record. That library does not survive
 // every crash: it can't open a log with a torn tail, it returns flipped bits, it does not sync its directory, and after

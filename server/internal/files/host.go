@@ -10,7 +10,7 @@ import (
 	"github.com/gofrs/flock"
 )
 
-const onWindows = runtime.GOOS == "windows"
+const onWindows, inBrowser = runtime.GOOS == "windows", false
 
 // lockFile takes an exclusive lock on a file: flock(2), or LockFileEx on Windows.
 func lockFile(path string, openFlags int) (io.Closer, error) {

@@ -17,6 +17,9 @@ var platform = hostProcess.Get("platform").String()
 
 var onWindows = platform == "win32"
 
+// inBrowser is set if the host isn't Node or an imitation of it.
+var inBrowser = hostProcess.Get("platform").IsUndefined()
+
 // Node has no function that locks a file. But it passes these flags of open on to the system, although it has no names
 // for them.
 var exclusiveOpenFlags = map[string]int{

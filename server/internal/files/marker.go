@@ -28,6 +28,9 @@ type Marker struct {
 	Volume uint64 `json:"volume"`
 	// Cluster is the cluster ID that IdentityFile must hold.
 	Cluster uint64 `json:"cluster_id,string"`
+	// HadAuth is set once authentication has been enabled, so that a repair knows that even if the log is gone. The
+	// checksum doesn't cover it.
+	HadAuth bool `json:"had_auth,omitzero"`
 }
 
 func (m Marker) checksum() uint32 {
@@ -89,6 +92,7 @@ func (d *Dir) advanceMarker(m Marker) error {
 	}
 	m.Volume = max(m.Volume, d.marker.Volume, 1)
 	m.Cluster = cmp.Or(m.Cluster, d.marker.Cluster)
+	m.HadAuth = m.HadAuth || d.marker.HadAuth
 	if m == d.marker {
 		return nil
 	}

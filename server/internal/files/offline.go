@@ -52,7 +52,7 @@ func (o *Offline) IsEmpty() (bool, error) {
 	names, err := listNames(o.dir.path)
 	// A freshly formatted volume already has lost+found.
 	isData := func(name string) bool {
-		return !slices.Contains([]string{"lost+found", lockName, ballastFile, stagingDir}, name)
+		return !slices.Contains([]string{"lost+found", lockName, emptyBallast, writtenBallast, stagingDir}, name)
 	}
 	return !slices.ContainsFunc(names, isData), err
 }
@@ -72,6 +72,11 @@ func (o *Offline) PlanReplace() (plan Replacement, err error) {
 	names, err := listNames(path)
 	if err != nil {
 		return plan, err
+	}
+	for _, name := range []string{stagingDir, swapDir} {
+		if work := filepath.Join(path, name); exists(work) && !isWorkDir(work) {
+			return plan, fmt.Errorf("%s is in the way and isn't Castaway's: move it elsewhere", work)
+		}
 	}
 	plan.KeptIn = filepath.Join(path, unusedKeptName(names))
 

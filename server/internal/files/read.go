@@ -11,7 +11,6 @@ import (
 	"runtime"
 	"slices"
 	"strconv"
-	"strings"
 	"sync"
 
 	"golang.org/x/sync/errgroup"
@@ -131,8 +130,13 @@ func inParallel(files []string, do func(i int, file string) error) error {
 
 // listSnapshots returns the sorted names of the complete snapshots of the data directory at path.
 func listSnapshots(path string) ([]string, error) {
-	names, err := listNames(filepath.Join(path, snapshotDir))
-	return slices.DeleteFunc(names, func(name string) bool { return strings.Count(name, "-") < 2 }), err
+	return listMatching(filepath.Join(path, snapshotDir), isSnapshotName)
+}
+
+// listMatching is like listNames, but returns only the names that match.
+func listMatching(path string, match func(name string) bool) ([]string, error) {
+	names, err := listNames(path)
+	return slices.DeleteFunc(names, func(name string) bool { return !match(name) }), err
 }
 
 // listNames returns the sorted names in a directory, or none if it does not exist.
@@ -151,7 +155,7 @@ func listNames(path string) (names []string, err error) {
 // checkLink returns an error if path is a symbolic link that leads nowhere. Its data is probably not lost, but on a
 // disk that is not mounted.
 func checkLink(path string) error {
-	if _, err := os.Lstat(path); err != nil {
+	if !exists(path) {
 		return nil // there is no link
 	}
 

@@ -54,6 +54,7 @@ func (d *Dir) rename(from, to string) error {
 
 // removeWith removes path by calling remove, such as os.RemoveAll.
 func (d *Dir) removeWith(remove func(path string) error, path string) error {
+	d.needed.Delete(path)
 	return d.stepUntilAccepted("remove", func() error { return remove(path) })
 }
 

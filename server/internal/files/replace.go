@@ -27,6 +27,15 @@ var storeParts = []string{MarkerFile, IdentityFile, logDir, snapshotDir}
 
 func isStorePart(name string) bool { return slices.Contains(storeParts, name) }
 
+// isWorkDir reports whether path, which is named stagingDir or swapDir, is a directory that Replace might have made.
+func isWorkDir(path string) bool {
+	if info, err := os.Lstat(path); err != nil || !info.IsDir() {
+		return false
+	}
+	names, _ := listNames(path) // if it's unreadable, the caller will fail to use it
+	return len(names) == 0 || slices.Contains(names, newDir) || slices.ContainsFunc(names, isStorePart)
+}
+
 // ErrUnfinished is returned when a directory has no complete store, because Replace was interrupted or has failed.
 var ErrUnfinished = errors.New("a restore or repair did not finish")
 
@@ -34,7 +43,7 @@ var ErrUnfinished = errors.New("a restore or repair did not finish")
 func checkFinished(path string) error {
 	names, err := listNames(path)
 	switch {
-	case slices.Contains(names, swapDir):
+	case isWorkDir(filepath.Join(path, swapDir)):
 		return fmt.Errorf("%s: %w, but its data is complete: repeat the command, or start the server",
 			path, ErrUnfinished)
 	case slices.Contains(names, stagingDir) && !hasStore(path, names):
@@ -142,7 +151,7 @@ func (o *Offline) FinishReplace() error { return o.dir.finishReplace() }
 
 func (d *Dir) finishReplace() error {
 	names, err := listNames(d.path)
-	if err != nil || !slices.Contains(names, swapDir) {
+	if err != nil || !isWorkDir(filepath.Join(d.path, swapDir)) {
 		return err
 	}
 
@@ -167,11 +176,11 @@ func (d *Dir) finishReplace() error {
 func (d *Dir) swap(names []string) error {
 	swap := filepath.Join(d.path, swapDir)
 	staged := filepath.Join(swap, newDir)
-	stagedNames, err := listNames(staged)
+	// Only a restore stages a HistoryFile. After a repair, the old one still applies.
+	pending, err := listMatching(staged, func(name string) bool { return isStorePart(name) || name == HistoryFile })
 	if err != nil {
 		return err
 	}
-	pending := slices.DeleteFunc(stagedNames, func(name string) bool { return !isStorePart(name) })
 
 	// A part is old as long as its replacement is pending. A marker may also have its temporary name: see readMarker.
 	if err := d.syncDirs(d.path); err != nil {
@@ -197,7 +206,29 @@ func (d *Dir) swap(names []string) error {
 	if err := d.syncDirs(d.path, existingAncestor(staged)); err != nil {
 		return err
 	}
+	if err := d.returnUsersFiles(); err != nil {
+		return err
+	}
 	return d.retireSwap(unusedKeptName(names))
+}
+
+// returnUsersFiles moves back what swap has taken along with the old log and snapshots, but isn't part of them.
+func (d *Dir) returnUsersFiles() error {
+	for dir, isOwn := range ownEntries {
+		old := filepath.Join(d.path, swapDir, dir)
+		if info, err := os.Lstat(old); err != nil || !info.IsDir() { // a link's target hasn't moved
+			continue
+		}
+
+		names, err := listMatching(old, func(name string) bool { return !isOwn(name) })
+		for _, name := range names {
+			err = cmp.Or(err, d.rename(filepath.Join(old, name), filepath.Join(d.path, dir, name)))
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // moveToSwap moves an entry of the directory into swapDir. A symbolic link keeps leading to the same file.
@@ -209,7 +240,7 @@ func (d *Dir) moveToSwap(name string) error {
 		return err
 	}
 	if target == "" {
-		if _, err := os.Lstat(to); err == nil {
+		if exists(to) {
 			return fmt.Errorf("%s was created after the repair began, and must be moved away", from)
 		}
 		return d.rename(from, to)

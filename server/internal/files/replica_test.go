@@ -95,7 +95,7 @@ func (m *memoryDisk) powerLoss() {
 }
 
 func snapshotName(s *raft.Snapshot) string {
-	return fmt.Sprintf("%x-%x-%x", s.Last.Index, s.Last.Term, s.Checksum)
+	return fmt.Sprintf("%016x-%016x-%016x", uint64(s.Last.Index), uint64(s.Last.Term), s.Checksum)
 }
 
 func (s *mirroredMember) config() replica.Config {

@@ -8,12 +8,29 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"syscall"
 )
 
 // partSuffix is the file name extension of a snapshot that is being written.
 const partSuffix = ".part"
+
+// ownPart is the snapshot that SaveSnapshot is writing.
+const ownPart = "own" + partSuffix
+
+// ScratchPattern is the pattern for os.CreateTemp of a temporary file beside the snapshots. The next start removes it.
+const ScratchPattern = ownPrefix + "snapshot-*" + partSuffix
+
+// isSnapshotName reports whether name consists of three numbers of 16 hexadecimal digits, as those of snapshots must.
+func isSnapshotName(name string) bool {
+	var a, b, c uint64
+	_, err := fmt.Sscanf(name, "%x-%x-%x", &a, &b, &c)
+	return err == nil && name == fmt.Sprintf("%016x-%016x-%016x", a, b, c)
+}
+
+func isPartialSnapshot(name string) bool {
+	isScratch, _ := filepath.Match(ScratchPattern, name) // the pattern is valid
+	return isScratch || name == ownPart
+}
 
 // TrialName is the name for a snapshot that is only written to see whether it fits. SaveSnapshot deletes it again.
 const TrialName = "trial" + partSuffix
@@ -30,7 +47,7 @@ func (d *Dir) SaveSnapshot(save func(w io.Writer) (name string, err error)) erro
 		return err
 	}
 
-	path := filepath.Join(d.snapshotPath(), "own"+partSuffix)
+	path := filepath.Join(d.snapshotPath(), ownPart)
 	name, err := d.writeSnapshot(path, save)
 	if errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) {
 		err = fmt.Errorf("%w: %w", ErrAborted, err)
@@ -49,7 +66,11 @@ func (d *Dir) SaveSnapshot(save func(w io.Writer) (name string, err error)) erro
 		if err != nil {
 			return err
 		}
-		return d.publish(path, to)
+		if err := d.publish(path, to); err != nil {
+			return err
+		}
+		d.needed.Store(to, nil)
+		return nil
 	})
 }
 
@@ -95,9 +116,8 @@ func (w *syncingWriter) Write(b []byte) (int, error) {
 
 // snapshotFile returns the path of the snapshot called name, or an error if name is not valid.
 func (d *Dir) snapshotFile(name string) (string, error) {
-	isFileName := name != "" && name == filepath.Base(name)
-	if !isFileName || strings.HasPrefix(name, ".") || strings.HasSuffix(name, partSuffix) {
-		return "", fmt.Errorf("%q can't be the name of a snapshot: it must be letters and digits", name)
+	if !isSnapshotName(name) {
+		return "", fmt.Errorf("%q can't be the name of a snapshot", name)
 	}
 	return filepath.Join(d.snapshotPath(), name), nil
 }
@@ -116,31 +136,8 @@ func (d *Dir) OpenSnapshot(name string) (*os.File, error) {
 func (d *Dir) RemoveSnapshots(newestName string, keepNames ...string) error {
 	return d.cleanUp("removing snapshots", func() error {
 		defer d.growBallast(minFreeBesideBallast)
-		return d.removeSnapshotsIf(func(name string) bool {
-			return name < newestName && !strings.HasSuffix(name, partSuffix) && !slices.Contains(keepNames, name)
+		return d.removeMatching(d.snapshotPath(), func(name string) bool {
+			return name < newestName && isSnapshotName(name) && !slices.Contains(keepNames, name)
 		})
 	})
-}
-
-// removePartialSnapshots removes incomplete snapshots.
-func (d *Dir) removePartialSnapshots() error {
-	return d.removeSnapshotsIf(func(name string) bool { return strings.HasSuffix(name, partSuffix) })
-}
-
-// removeSnapshotsIf removes the snapshot files for whose names match returns true.
-func (d *Dir) removeSnapshotsIf(match func(name string) bool) error {
-	entries, err := os.ReadDir(d.snapshotPath())
-	if err != nil {
-		return err
-	}
-
-	for _, e := range entries {
-		if match(e.Name()) {
-			path := filepath.Join(d.snapshotPath(), e.Name())
-			if err := d.removeWith(os.Remove, path); err != nil {
-				return err
-			}
-		}
-	}
-	return nil
 }

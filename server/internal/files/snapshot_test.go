@@ -9,6 +9,9 @@ import (
 	"testing"
 )
 
+// namePadding turns one digit into the name of a snapshot.
+const namePadding = "0000000000000000-0000000000000000-000000000000000"
+
 func saveFunc(name, contents string) func(io.Writer) (string, error) {
 	return func(w io.Writer) (string, error) {
 		_, err := io.WriteString(w, contents)
@@ -35,23 +38,24 @@ func TestSnapshots(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := errors.Join(
-		d.SaveSnapshot(saveFunc("1", "one")), d.SaveSnapshot(saveFunc("2", "two")), d.SaveSnapshot(saveFunc("2", "TWO")),
-		d.SaveSnapshot(saveFunc("3", "three")), d.SaveSnapshot(saveFunc(TrialName, "not kept")),
-		os.WriteFile(filepath.Join(d.snapshotPath(), "4"+partSuffix), []byte("fo"), fileMode),
+		d.SaveSnapshot(saveFunc(namePadding+"1", "one")), d.SaveSnapshot(saveFunc(namePadding+"2", "two")),
+		d.SaveSnapshot(saveFunc(namePadding+"2", "TWO")),
+		d.SaveSnapshot(saveFunc(namePadding+"3", "three")), d.SaveSnapshot(saveFunc(TrialName, "not kept")),
+		os.WriteFile(filepath.Join(d.snapshotPath(), ownPart), []byte("fo"), fileMode),
 	); err != nil {
 		t.Fatal(err)
 	}
-	if got, want := snapshots(t, d), "1=one 2=TWO 3=three 4.part=fo"; got != want {
+	if got, want := snapshots(t, d), "1=one 2=TWO 3=three own.part=fo"; got != want {
 		t.Errorf("%s, want %s", got, want)
 	}
-	if err := d.RemoveSnapshots("2"); err != nil {
+	if err := d.RemoveSnapshots(namePadding + "2"); err != nil {
 		t.Fatal(err)
 	}
-	if got, want := snapshots(t, d), "2=TWO 3=three 4.part=fo"; got != want { // 3 came later
+	if got, want := snapshots(t, d), "2=TWO 3=three own.part=fo"; got != want { // 3 came later
 		t.Errorf("%s, want %s", got, want)
 	}
 
-	f, err := d.OpenSnapshot("2")
+	f, err := d.OpenSnapshot(namePadding + "2")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -60,7 +64,7 @@ func TestSnapshots(t *testing.T) {
 	}
 
 	_ = f.Close()
-	if _, err := d.OpenSnapshot("1"); !errors.Is(err, fs.ErrNotExist) {
+	if _, err := d.OpenSnapshot(namePadding + "1"); !errors.Is(err, fs.ErrNotExist) {
 		t.Errorf("a snapshot that was removed: %v", err)
 	}
 	if _, err := d.OpenSnapshot("../lock"); err == nil {
@@ -91,7 +95,7 @@ func TestSnapshotWithoutLock(t *testing.T) {
 	if err := errors.Join(err, os.Remove(filepath.Join(path, "lock"))); err != nil {
 		t.Fatal(err)
 	}
-	if err := d.SaveSnapshot(saveFunc("1", "one")); err == nil || snapshots(t, d) != "" {
+	if err := d.SaveSnapshot(saveFunc(namePadding+"1", "one")); err == nil || snapshots(t, d) != "" {
 		t.Errorf("the error is %v, and the snapshots are %q", err, snapshots(t, d))
 	}
 	_ = d.Close()
@@ -111,7 +115,8 @@ func TestSnapshotKilled(t *testing.T) {
 		})})
 
 		if err == nil {
-			err = errors.Join(d.SaveSnapshot(saveFunc("1", "one")), d.SaveSnapshot(saveFunc("2", "two")), d.RemoveSnapshots("2"))
+			err = errors.Join(d.SaveSnapshot(saveFunc(namePadding+"1", "one")), d.SaveSnapshot(saveFunc(namePadding+"2", "two")),
+				d.RemoveSnapshots(namePadding+"2"))
 			_ = d.lock.Close()
 		}
 		after, openErr := openLoaded(path, Options{})

@@ -4,12 +4,12 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"runtime"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	tidwall "github.com/tidwall/wal"
@@ -42,6 +42,8 @@ type volumeLog struct {
 	size int
 	// newestName is the name of the newest WAL file.
 	newestName string
+	// newest is the newest WAL file.
+	newest heldFile
 	// allocated is the newest WAL file at the time of the last sync, which extended it to allocatedSize, or nil.
 	allocated     *os.File
 	allocatedSize int
@@ -52,12 +54,11 @@ type volumeLog struct {
 func volumeName(number uint64) string { return fmt.Sprintf("%020d", number) }
 
 // listNumbered returns the sorted names in path that are record numbers: WAL directories, or the files in one.
-func listNumbered(path string) ([]string, error) {
-	names, err := listNames(path)
-	return slices.DeleteFunc(names, func(name string) bool {
-		number, err := strconv.ParseUint(name, 10, 64)
-		return err != nil || name != volumeName(number)
-	}), err
+func listNumbered(path string) ([]string, error) { return listMatching(path, isNumbered) }
+
+func isNumbered(name string) bool {
+	number, err := strconv.ParseUint(name, 10, 64)
+	return err == nil && name == volumeName(number)
 }
 
 // Load reads the log and passes it to accept, which may open snapshots. If accept returns an error, so does Load, and
@@ -76,6 +77,12 @@ func (d *Dir) Load(accept func(Log) error) error {
 			return err
 		}
 
+		for _, file := range l.Files {
+			d.needed.Store(file, nil)
+		}
+		for _, name := range l.Snapshots {
+			d.needed.Store(filepath.Join(d.snapshotPath(), name), nil)
+		}
 		d.log.loaded = l.Files
 		d.marker = l.Marker
 		if l.MarkerErr == nil {
@@ -176,13 +183,17 @@ func (d *Dir) remove(file string) error {
 	if files, err := listNumbered(volume); err != nil || len(files) > 0 {
 		return errors.Join(err, d.stepOn("sync", syncDir, volume))
 	}
-	return d.removeWith(os.RemoveAll, volume)
+	return d.removeVolume(volume)
 }
 
 // Append writes records to the WAL. They are durable after the next Sync. It starts a new WAL directory (volume) after
 // Open, at each checkpoint or split, and wherever record numbers are not consecutive.
 func (d *Dir) Append(records []wal.Encoded) error {
 	return d.mutate("appending to the log", func() error {
+		if err := d.checkPresent(); err != nil {
+			return err
+		}
+
 		for len(records) > 0 {
 			n := d.log.countAppendable(records)
 			if n == 0 {
@@ -234,7 +245,9 @@ func (d *Dir) write(records []wal.Encoded) error {
 	size := 0
 	for i := range records {
 		v.batch.Write(records[i].Number, records[i].Data)
-		v.trackSize(&records[i])
+		if v.trackSize(&records[i]) {
+			d.needed.Store(v.newestPath(), nil)
+		}
 		size += len(records[i].Data)
 	}
 	v.next += uint64(len(records))
@@ -248,12 +261,17 @@ func (d *Dir) write(records []wal.Encoded) error {
 		v.batch = tidwall.Batch{}
 		_ = v.current.ClearCache() // fails only if the write has failed too
 	}
+	if err == nil && v.newestName != filepath.Base(v.newest.path) {
+		v.newest, err = hold(v.newestPath())
+	}
 	return err
 }
 
+func (v *volumeLog) newestPath() string { return filepath.Join(v.path, v.newestName) }
+
 // trackSize adds an appended record to the size of the current WAL file. It mirrors when tidwall/wal starts a new
-// file, so that Sync knows when to sync the directory.
-func (v *volumeLog) trackSize(r *wal.Encoded) {
+// file, so that Sync knows when to sync the directory, and reports whether it does after this record.
+func (v *volumeLog) trackSize(r *wal.Encoded) (startsFile bool) {
 	var prefix [binary.MaxVarintLen64]byte
 	v.size += binary.PutUvarint(prefix[:], uint64(len(r.Data))) + len(r.Data)
 	if v.size >= SegmentSize {
@@ -261,6 +279,7 @@ func (v *volumeLog) trackSize(r *wal.Encoded) {
 		v.size = 0
 		v.newestName = volumeName(r.Number + 1)
 	}
+	return v.size == 0
 }
 
 // startVolume closes the current tidwall/wal log (volume), and creates one that will begin with the record first. It
@@ -279,14 +298,14 @@ func (d *Dir) startVolume(first *wal.Encoded) error {
 	}
 
 	v.path = filepath.Join(d.logPath(), volumeName(number))
-	if err := d.removeWith(removeVolume, v.path); err != nil {
+	if err := d.removeVolume(v.path); err != nil {
 		return err
 	}
 	for _, s := range []struct {
 		name string
 		do   func() error
 	}{
-		{"make", func() error { return os.Mkdir(v.path, dirMode) }},
+		{"make", func() error { return makeDirs(v.path) }},
 		// tidwall/wal starts a new log at index 1, unless it finds a file that is named after another first index.
 		{"create", func() error { return os.WriteFile(filepath.Join(v.path, volumeName(number)), nil, fileMode) }},
 	} {
@@ -310,7 +329,9 @@ func (d *Dir) startVolume(first *wal.Encoded) error {
 	v.numDurable = -1
 	v.size = 0
 	v.newestName = volumeName(number)
-	return nil
+	d.needed.Store(v.newestPath(), nil)
+	v.newest, err = hold(v.newestPath())
+	return err
 }
 
 // close syncs and closes the open tidwall/wal log, if there is one.
@@ -330,7 +351,7 @@ func (v *volumeLog) allocateNewest() (err error) {
 		return err
 	}
 
-	if v.allocated, err = os.OpenFile(filepath.Join(v.path, v.newestName), os.O_WRONLY, 0); err == nil {
+	if v.allocated, err = os.OpenFile(v.newestPath(), os.O_WRONLY, 0); err == nil {
 		v.allocatedSize = 0
 		v.allocateAhead()
 	}
@@ -413,8 +434,7 @@ func (d *Dir) Trim(recordNumber uint64) error {
 		}
 
 		for _, name := range names[:firstKept] {
-			volume := filepath.Join(d.logPath(), name)
-			if err := d.removeWith(removeVolume, volume); err != nil {
+			if err := d.removeVolume(filepath.Join(d.logPath(), name)); err != nil {
 				return err
 			}
 		}
@@ -422,17 +442,29 @@ func (d *Dir) Trim(recordNumber uint64) error {
 	})
 }
 
-// removeVolume removes a WAL directory, if it exists.
-func removeVolume(path string) error {
-	if _, err := os.Lstat(path); errors.Is(err, fs.ErrNotExist) {
-		return nil
+// removeVolume removes the WAL files in a directory, and the directory unless somebody has put other files there.
+func (d *Dir) removeVolume(path string) error {
+	isOwn := func(name string) bool { return isNumbered(strings.TrimSuffix(name, partSuffix)) }
+	if err := d.removeMatching(path, isOwn); err != nil {
+		return err
 	}
-	if runtime.GOARCH == "wasm" { // a removal blocks the only thread, so requests get a turn after each file
-		names, _ := listNames(path)
-		for _, name := range names {
-			_ = os.Remove(filepath.Join(path, name)) // RemoveAll reports errors
+
+	if rest, err := listNames(path); err != nil || len(rest) > 0 || !exists(path) {
+		return err
+	}
+	return d.removeWith(os.Remove, path)
+}
+
+// removeMatching removes the files in a directory whose names match.
+func (d *Dir) removeMatching(path string, match func(name string) bool) error {
+	names, err := listMatching(path, match)
+	for _, name := range names {
+		if err := d.removeWith(os.Remove, filepath.Join(path, name)); err != nil {
+			return err
+		}
+		if runtime.GOARCH == "wasm" { // a removal blocks the only thread, so requests get a turn after each file
 			time.Sleep(time.Millisecond)
 		}
 	}
-	return os.RemoveAll(path)
+	return err
 }

@@ -28,7 +28,8 @@ export interface OpenOptions {
    * The minimum number of recent revisions that stay readable, or Infinity to keep them all. The store keeps them even
    * if this makes writes fail for lack of space. It also keeps additional recent history, up to a size limit.
    *
-   * The store remembers this setting and applies it whenever the option is omitted. A new store starts at 0.
+   * The store and its snapshots remember this setting, and it applies whenever the option is omitted. A new store
+   * starts at 0.
    */
   history?: number | undefined;
   /** Opens a directory even if the host can't lock it. You must then ensure that nothing else opens it. */

@@ -65,7 +65,9 @@ func (o *serveOptions) checkDirectories(etcdDir string) (warnings []string, err 
 		return warnings, nil
 	case wouldStartEmpty && hasEtcdData(etcdDir):
 		db := filepath.Join(etcdDir, "member", "snap", "db")
-		restore := syntax.ShellJoin([]string{"castaway", "restore", db, "--skip-hash-check", "--data-dir", dir})
+		restore := syntax.ShellJoin([]string{
+			"castaway", "restore", db, "--skip-hash-check", "--safe-restart", "--data-dir", dir,
+		})
 		return nil, fmt.Errorf("%[1]s is an etcd data directory, and %[2]s would be empty: nothing was changed; "+
 			"to import etcd's data, run %[3]s; to start empty, move %[1]s away", etcdDir, dir, restore)
 	case wouldStartEmpty:

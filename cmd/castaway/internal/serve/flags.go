@@ -52,7 +52,7 @@ const (
 // --cors and --host-whitelist are empty.
 func newServeOptions() *serveOptions {
 	return &serveOptions{
-		logLevel: "info", logFormat: "json", gateway: true, compactionMode: "periodic", compactionRetention: "0",
+		logLevel: "info", logFormat: "json", gateway: true, compactionMode: "periodic",
 		electionMillis: 1000, validityYears: 1, tokenSeconds: uint32(authn.DefaultTTL.Seconds()),
 		config: embed.Config{
 			Name: "default", ClientURLs: []string{"http://127.0.0.1:2379"},
@@ -105,7 +105,7 @@ func (o *serveOptions) finishConfig() (err error) {
 		return fmt.Errorf("--cipher-suites: %w: use the names from Go's crypto/tls package", err)
 	}
 
-	if c.Compaction, err = parseCompaction(o.compactionMode, cmp.Or(o.compactionRetention, "0")); err != nil {
+	if c.Compaction, err = parseCompaction(o.compactionMode, o.compactionRetention); err != nil {
 		return err
 	}
 	return c.Validate()
@@ -147,9 +147,10 @@ func (o *serveOptions) newLogger(w io.Writer) (*slog.Logger, error) {
 	return nil, fmt.Errorf("--log-format: expected json or console, found %q", o.logFormat)
 }
 
-// parseCompaction reads the values of etcd's flags --auto-compaction-mode and --auto-compaction-retention.
+// parseCompaction reads the values of etcd's flags --auto-compaction-mode and --auto-compaction-retention. Without
+// a retention, the result is zero, which leaves the choice to the store.
 func parseCompaction(mode, retention string) (c server.Compaction, err error) {
-	number, notNumber := strconv.ParseInt(retention, 10, 64)
+	number, notNumber := strconv.ParseInt(cmp.Or(retention, "0"), 10, 64)
 	switch mode {
 	case "revision":
 		c.Revisions = number
@@ -167,5 +168,6 @@ func parseCompaction(mode, retention string) (c server.Compaction, err error) {
 		return c, fmt.Errorf("--auto-compaction-retention: %q is not an amount of history for the mode %s",
 			retention, mode)
 	}
+	c.KeepAll = retention != "" && c == server.Compaction{}
 	return c, nil
 }

@@ -20,9 +20,12 @@ import (
 	"github.com/castaway-kv/castaway/server"
 )
 
+// repairOptions are the flags of castaway repair.
+type repairOptions struct{ yes, dropAuth bool }
+
 // newRepairCommand returns castaway repair, which rolls a damaged data directory back to its last intact state.
 func newRepairCommand() *cobra.Command {
-	var yes bool
+	var o repairOptions
 	cmd := &cobra.Command{
 		Use:   "repair DIR",
 		Short: "Repair the data directory of a stopped server",
@@ -33,26 +36,25 @@ mistake a new write for a lost one. The command first shows what would be lost
 and asks for confirmation. It keeps the damaged files in DIR/damaged-N.
 
 Run it as the user that runs the server. If it fails or is interrupted, run it
-again.
-
-Exit status: 0 if the directory is now intact, 1 if not.`,
+again.`,
 		Example: `  castaway repair default.castaway`,
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := repair(args[0], yes, cmd.InOrStdin(), cmd.OutOrStdout()); err != nil {
+			if err := o.repair(args[0], cmd.InOrStdin(), cmd.OutOrStdout()); err != nil {
 				return cli.Failure(fmt.Errorf("castaway repair: %w", err))
 			}
 			return nil
 		},
 	}
 
-	cmd.Flags().BoolVar(&yes, "yes", false, "do not ask for confirmation")
+	cmd.Flags().BoolVar(&o.yes, "yes", false, "do not ask for confirmation")
+	cmd.Flags().BoolVar(&o.dropAuth, "drop-auth", false, "repair even if that turns authentication off")
 	return cmd
 }
 
-// repair rolls the damaged data directory dir back to its last intact state. Unless skipPrompt is set, it first reads a
+// repair rolls the damaged data directory dir back to its last intact state. Unless o.yes is set, it first reads a
 // confirmation from stdin.
-func repair(dir string, skipPrompt bool, stdin io.Reader, stdout io.Writer) (err error) {
+func (o *repairOptions) repair(dir string, stdin io.Reader, stdout io.Writer) (err error) {
 	r, err := server.PlanRepair(dir)
 	if err != nil {
 		return err
@@ -72,7 +74,13 @@ func repair(dir string, skipPrompt bool, stdin io.Reader, stdout io.Writer) (err
 		return err
 	}
 
-	if !skipPrompt {
+	r.DropAuth = o.dropAuth
+	if r.LosesAuth && !r.DropAuth {
+		return fmt.Errorf("%w, so nothing was changed: restore a backup, or add --drop-auth and "+
+			"enable authentication again before anybody else can connect", server.ErrLosesAuth)
+	}
+
+	if !o.yes {
 		if _, err := fmt.Fprintln(stdout, `To repair it, type "yes":`); err != nil {
 			return err
 		}
@@ -115,12 +123,14 @@ func formatPlan(dir string, r *server.RepairPlan) string {
 		lost = "The damaged byte of the snapshot will be corrected. " + lost
 	}
 
-	access := "Authentication will be off: every client may read and write everything."
+	access := ""
 	if r.AuthEnabled {
-		access = "Authentication will be on, with the users, passwords, and permissions from that time."
+		access = "Authentication will be on, with the users, passwords, and permissions from that time.\n"
+	} else if r.LosesAuth {
+		access = "Authentication will be off: every client may read and write everything.\n"
 	}
 
-	text := fmt.Sprintf("%s is damaged: %s.\nIt can go back to revision %d, with %s. %s\n%s\n"+
+	text := fmt.Sprintf("%s is damaged: %s.\nIt can go back to revision %d, with %s. %s\n%s"+
 		"The current files will be kept in %s.\n",
 		dir, r.Damage.Detail, r.Revision, english.Count(int(r.Keys), "key"), lost, access, r.KeptIn)
 	for _, link := range r.Links {
@@ -137,9 +147,7 @@ func newVerifyCommand() *cobra.Command {
 		Long: `Check whether a castaway serve data directory is intact, for example after a
 disk error. Stop the server first. This command prints a summary of the contents
 or the location of the damage, without changing anything. To fix damage, see
-castaway repair.
-
-Exit status: 0 if all acknowledged writes can be read, 1 if not.`,
+castaway repair.`,
 		Example: `  castaway verify default.castaway`,
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {

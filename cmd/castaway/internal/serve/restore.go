@@ -25,12 +25,18 @@ import (
 // restoreOptions are the flags of castaway restore.
 type restoreOptions struct {
 	etcddb.Options
-	dataDir string
-	bump    uint64
+	dataDir                string
+	bump                   uint64
+	safeRestart, exactCopy bool
 }
 
 // maxRevisionBump is the largest value of --bump-revision, which keeps revisions far from overflowing int64.
 const maxRevisionBump = 1_000_000_000_000_000
+
+// chooseRestore asks for the one fact about a snapshot that the file can't tell.
+const chooseRestore = `did clients write anything after this snapshot was saved? Add one of these flags:
+  --safe-restart  if they might have: the store skips the lost revisions and discards its history
+  --exact-copy    if they didn't, as in a migration: the store keeps its revision and history`
 
 // newRestoreCommand returns castaway restore, which creates a data directory from a snapshot file.
 func newRestoreCommand() *cobra.Command {
@@ -40,18 +46,20 @@ func newRestoreCommand() *cobra.Command {
 		Short: "Create a data directory from an etcd or castaway snapshot",
 		Long: `Restore a backup, or move data from etcd to Castaway. FILE is a snapshot from
 etcdctl snapshot save or from exportSnapshot in JavaScript. This command turns
-it into a data directory for castaway serve, keeping the keys, revisions,
-leases, users, roles, and history since the last compaction.
+it into a data directory for castaway serve, keeping the keys, leases, users,
+roles, and history setting.
+
+If clients may have written after the snapshot was saved, pass --safe-restart.
+The store then continues at a much higher revision and without its history, so
+that nobody mistakes a new write for a lost one. If they haven't, --exact-copy
+keeps the revision and the history.
 
 The directory must be new or empty. Run the command as the user that runs the
 server. If it fails or is interrupted, run it again.
 
-Guide: docs/serve/migrate.md
-
-Exit status: 0 if the directory is ready, 1 if it can't be written, 2 for
-invalid input.`,
+Guide: docs/serve/migrate.md`,
 		Example: `  etcdctl snapshot save backup.db
-  castaway restore backup.db --data-dir data
+  castaway restore backup.db --data-dir data --safe-restart
 
   # Stop the old server and start the new one.
   castaway serve --data-dir data`,
@@ -71,9 +79,10 @@ invalid input.`,
 		"turn authentication off, for example to replace a lost root password; users and roles are kept")
 	f.BoolVar(&o.NoChecksum, "skip-hash-check", false,
 		"accept a file without a checksum, such as member/snap/db of a stopped etcd")
-	f.Uint64Var(&o.bump, "bump-revision", 0,
-		"add this `number` to the revision and compact, so that clients reload what "+
-			"they cached after the snapshot was taken")
+	f.BoolVar(&o.safeRestart, "safe-restart", false, "skip the revisions of lost writes, and discard the history")
+	f.BoolVar(&o.exactCopy, "exact-copy", false, "keep the revision and the history; later writes reuse lost revisions")
+	f.Uint64Var(&o.bump, "bump-revision", 0, "add this `number` to the revision, and discard the history")
+	cmd.MarkFlagsMutuallyExclusive("safe-restart", "exact-copy", "bump-revision")
 	return cmd
 }
 
@@ -85,6 +94,12 @@ func (o *restoreOptions) restore(file string, out io.Writer) error {
 	if o.dataDir == "" {
 		return errors.New("--data-dir: expected the name of a directory")
 	}
+	bump := kv.Revision(o.bump)
+	if o.safeRestart {
+		bump = server.SafeRestart
+	} else if bump == 0 && !o.exactCopy {
+		return errors.New(chooseRestore)
+	}
 
 	state, err := etcddb.Load(file, o.Options)
 	if errors.Is(err, etcddb.ErrNotSnapshot) {
@@ -93,7 +108,7 @@ func (o *restoreOptions) restore(file string, out io.Writer) error {
 	if err != nil {
 		return snapshotError(file, err)
 	}
-	switch err := server.Restore(o.dataDir, state, kv.Revision(o.bump)); {
+	switch err := server.Restore(o.dataDir, state, bump); {
 	case errors.Is(err, server.ErrNotEmpty):
 		return fmt.Errorf("%w; choose another one with --data-dir", err)
 	case errors.Is(err, server.ErrRevisionTooHigh):
@@ -146,7 +161,7 @@ func formatOwner(dir string) string {
 		syntax.ShellJoin([]string{"chown", "-RH", "USER", dir}) + "\n"
 }
 
-// formatAuth returns a line that says whether the data is protected, or "" if there are no users and roles.
+// formatAuth returns lines that say whether the data is protected, or "" if there are no users and roles.
 func formatAuth(state auth.State) string {
 	users, roles := len(state.Users()), len(state.Roles())
 	if users+roles == 0 {
@@ -157,7 +172,8 @@ func formatAuth(state auth.State) string {
 	if state.Enabled() {
 		protection = "on"
 	}
-	return fmt.Sprintf("users: %d, roles: %d; authentication is %s\n", users, roles, protection)
+	return fmt.Sprintf("users: %d, roles: %d; authentication is %s\n"+
+		"Users deleted since the snapshot come back, as do old passwords and permissions.\n", users, roles, protection)
 }
 
 // snapshotError adds the snapshot's file name to an error from etcddb.Load or loadExport. Unless the error comes from

@@ -38,10 +38,7 @@ The flags have the same names as etcd's. You can also set them in a
 it with a warning when that's safe and refuses to start otherwise. Use
 --list-flags to see how each flag is treated.
 
-Guide: docs/serve/serve.md
-
-Exit status: 0 after Ctrl-C or SIGTERM, 1 if the server fails, 2 for invalid
-input.`,
+Guide: docs/serve/serve.md`,
 		Example: `  # Serve at 127.0.0.1:2379, keeping the data in ./data.
   castaway serve --data-dir data
 

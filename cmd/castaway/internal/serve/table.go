@@ -48,7 +48,8 @@ func (o *serveOptions) memberSettings() []*setting {
 		implement("grpc-keepalive-timeout", &c.KeepAliveTimeout, "`time` that a client has to respond to a ping"),
 		implement("auto-compaction-mode", &o.compactionMode, "compaction `mode`: periodic or revision"),
 		implement("auto-compaction-retention", &o.compactionRetention,
-			"`amount` of history to keep: 1h, 30m, or a number of hours or revisions; 0 means all"),
+			"`amount` of history to keep: 1h, 30m, or a number of hours or revisions; 0 means all; "+
+				"the store remembers it, and a new one keeps all"),
 		implement("watch-progress-notify-interval", &c.ProgressInterval,
 			"`interval` between progress notifications to idle watchers").experimental(),
 		implement("feature-gates", new(string), "etcd's feature `gates`; each is ignored with a warning, or refused").

@@ -1,7 +1,7 @@
 // Go panics if an `fs` function throws or reports an error code that Go doesn't know. We therefore translate every
 // failure into a known code, and add the host's own message to the error that Go returns.
 import { constants } from "node:os";
-import { UnavailableError } from "../errors.ts";
+import { NoSpaceError, UnavailableError } from "../errors.ts";
 
 interface HostError extends NodeJS.ErrnoException {
   /** The permission that Node lacks. Its message names neither that nor the path. */
@@ -38,6 +38,7 @@ function goCode({ code = "", errno = 0, name }: HostError): string {
 export class FileErrors {
   /** The latest error that Go has received as EACCES or EIO. */
   #latest: HostError | undefined;
+  #hasLackedSpace = false;
 
   /** Returns a copy of `fs` whose functions with a callback report each failure as an errno. */
   guard(fs: Record<string, unknown>): object {
@@ -72,9 +73,16 @@ export class FileErrors {
     return new UnavailableError(message, { cause });
   }
 
+  /** Like `explain`, for the error with which the node has failed to start. */
+  explainStart(error: Error): Error {
+    if (!this.#hasLackedSpace || !(error instanceof UnavailableError)) return this.explain(error);
+    return new NoSpaceError(`the disk is full: free some space and open the store again (${error.message})`);
+  }
+
   #toErrno(error: HostError): { code: string } {
     const code = goCode(error);
     if (code === "EACCES" || code === "EIO") this.#latest = error;
+    if (code === "ENOSPC" || code === "EDQUOT") this.#hasLackedSpace = true;
     return { code };
   }
 }

@@ -47,6 +47,7 @@ export function nodeFiles(): { fs: Record<string, unknown>; closeAll(): void } {
       readdir: needingDescriptor(fs.readdirSync),
       close: withCallback(closeSync),
       stat: withCallback(fs.statSync),
+      lstat: withCallback(fs.lstatSync),
       read: withCallback(fs.readSync),
       fstat: withCallback(fs.fstatSync),
       write: withCallback(fs.writeSync),

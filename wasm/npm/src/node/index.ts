@@ -30,8 +30,8 @@ export interface NodeOpenOptions extends OpenOptions {
  * serve`. In a browser, it names a store in the origin private file system, shared by all tabs. Without a name, the
  * store is kept in memory. All calls for the same directory or name share one store and must pass the same options.
  *
- * It throws LockedError if the directory is open in another thread or process, and it can also throw DamagedError or
- * UnavailableError.
+ * It throws LockedError if the directory is open in another thread or process, and it can also throw DamagedError,
+ * NoSpaceError, or UnavailableError.
  */
 export async function open(name?: string, options: NodeOpenOptions = {}): Promise<Store> {
   if (name !== undefined && (typeof name !== "string" || name === "")) {
@@ -127,7 +127,7 @@ async function startNode(
     },
   ).catch((error) => {
     release();
-    throw fileErrors.explain(error);
+    throw fileErrors.explainStart(error);
   });
   keepAlive.unref();
   return {

@@ -34,7 +34,8 @@ test("castaway restore reads an exported snapshot, but not a damaged one", async
     const { writeFileSync } = await import("node:fs");
     writeFileSync("whole.snapshot", await db.exportSnapshot());
     writeFileSync("short.snapshot", (await db.exportSnapshot()).subarray(0, -1));`);
-  const restore = (file: string) => project.run(castawayPath, "restore", "--data-dir", "restored", file);
+  const restore = (file: string) =>
+    project.run(castawayPath, "restore", "--exact-copy", "--data-dir", "restored", file);
   expect(() => restore("short.snapshot")).toThrow(/damaged.*export it again/);
   expect(restore("whole.snapshot")).toContain("restored revision 2");
   expect(project.evaluate(`console.log((await (await open("restored")).get("from")).value)`)).toBe(
@@ -58,6 +59,50 @@ test("a directory remembers its history setting, and a reader discards nothing",
   expect(await use({ history: 0 }, 0)).toBe(0);
   expect(await use({}, 0)).toBe(0);
   expect(await use({})).toBeGreaterThan(30);
+});
+
+test("castaway serve leaves a program's history setting alone, and an export carries it", async () => {
+  const dir = project.path("setting");
+  await (await open(dir)).close();
+  const server = await project.serve(dir);
+  await server.request("deleterange", { key: btoa("missing") });
+  await server.stop();
+
+  await using limited = await open(dir);
+  await using original = await open(undefined, { history: Infinity });
+  await using copy = await open();
+  await copy.importSnapshot(await original.exportSnapshot());
+  for (let i = 0; i < 12; i++) {
+    for (const db of [limited, copy]) await db.put("document", "x".repeat(1_000_000));
+  }
+  expect((await limited.status()).compactedRevision).toBeGreaterThan(0);
+  expect((await copy.status()).compactedRevision).toBe(0);
+});
+
+// This needs the right to mount a tmpfs with unshare.
+test.runIf(process.platform === "linux")("a store opens on a full disk, to read and delete", () => {
+  project.write(
+    "full.mjs",
+    `import fs from "node:fs";
+    import { open } from "castaway";
+    const fill = () => { try { fs.appendFileSync("disk/filler", Buffer.alloc(48 << 20)); } catch {} };
+    let db = await open("disk/data");
+    await db.put("k", "value");
+    await db.close();
+
+    fill();
+    db = await open("disk/data");
+    console.log((await db.get("k")).value);
+    await db.delete("k");
+    await db.close();
+
+    fill();
+    await open("disk/other").catch((error) => console.log(error.name));
+    db = await open("disk/data");
+    console.log(await db.get("k"));`,
+  );
+  const script = "mkdir disk && mount -t tmpfs -o size=48m tmpfs disk && node full.mjs";
+  expect(project.run("unshare", "-rm", "sh", "-c", script)).toBe("value\nNoSpaceError\nundefined\n");
 });
 
 test("a repaired store reports its revisions exactly, and rejects outdated ones", async () => {
