@@ -35,7 +35,6 @@ func (levelAssignment) commonSeed() uint64 { return 1 }
 //nolint:unparam // required by seededAssignment
 func (levelAssignment) studentSeed(id string) (uint64, error) { return lessons.SeedFor(id), nil }
 
-//nolint:unparam // required by assignment
 func (a levelAssignment) link(seed uint64) (page, fragment string, err error) {
 	return "lessons.html", fmt.Sprintf("#lessons/%s&homework=%d", a.lesson, seed), nil
 }

@@ -19,7 +19,6 @@ func (logsAssignment) commonSeed() uint64 { return 1 }
 //nolint:unparam // required by seededAssignment
 func (logsAssignment) studentSeed(id string) (uint64, error) { return lessons.SeedFor(id), nil }
 
-//nolint:unparam // required by assignment
 func (logsAssignment) link(seed uint64) (page, fragment string, err error) {
 	return "logs.html", fmt.Sprint("#logs/homework=", logtable.Seed{Number: seed, IsBalanced: true}), nil
 }

@@ -33,7 +33,6 @@ func openRules(names []string) (assignment, error) {
 
 func (a rulesAssignment) goals() int { return len(a.rules) }
 
-//nolint:unparam // required by assignment
 func (a rulesAssignment) link(uint64) (page, fragment string, err error) {
 	var names []string
 	for _, r := range a.rules {

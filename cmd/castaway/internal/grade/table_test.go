@@ -147,6 +147,7 @@ func TestSeveralAnswerColumns(t *testing.T) {
 func TestBrokenTables(t *testing.T) {
 	for table, want := range map[string]string{
 		"id,group,link\nanna,A,WIN\ngroup,id,link\nA,ben,LOSE": "line 3: a second table",
+		"id,link,key\nanna,WIN,WIN\nID,key,link\nben,WIN,LOSE": "line 3: a second table",
 		"id,link\nben,\"no\nanna,WIN":                          "with quotes around its cells",
 		"id link\nanna WIN":                                    "separate the columns",
 		"id,link\nanna,My link\nben,My link":                   "no column contains a link",

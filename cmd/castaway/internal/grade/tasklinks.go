@@ -31,7 +31,8 @@ func taskLinks(task assignment, ids []string, o options) (*report, error) {
 	out := &report{summary: english.Count(len(ids), "link") + "."}
 	out.addRow("id", "link")
 	for _, id := range ids {
-		if id = strings.TrimSpace(id); id == "" || strings.EqualFold(path.Ext(id), ".csv") || strings.HasSuffix(id, "/") {
+		id = strings.TrimSpace(id)
+		if id == "" || strings.EqualFold(path.Ext(id), ".csv") || strings.HasSuffix(id, "/") {
 			return nil, fmt.Errorf("%q isn't an ID: with --links, list the students' IDs as arguments", id)
 		}
 

@@ -19,6 +19,9 @@ type Class struct {
 	Notes []string
 
 	options Options
+	// wrapper is the only section in a directory. It might be the folder into which an archive was unpacked, in which
+	// case the real sections are inside it.
+	wrapper string
 	// byID holds the students under the idKey of their ID. Several can have the same one, in different sections.
 	byID map[string][]*Student
 }

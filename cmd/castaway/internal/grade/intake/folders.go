@@ -18,6 +18,9 @@ func (c *Class) addDirectory(dir string) error {
 	if len(paths) == 0 {
 		return fmt.Errorf("%s: the directory contains no submissions", dir)
 	}
+	if len(paths) == 1 && c.options.Folders == "sections" {
+		c.wrapper = paths[0]
+	}
 	c.addFiles(paths, dir, c.options.Folders)
 	return nil
 }
@@ -73,9 +76,17 @@ func mightBeSection(path string) bool {
 // have the seed of the student that the folder is named after. Otherwise, since the best answer counts, a section would
 // pass on the work of its best student.
 func (c *Class) CheckFolders(hasOwnSeed func(*Student, Document) bool) error {
+	remedy := "pass --folders students if each folder is one student's work, " +
+		"or --folders sections if it has a file or folder for each student"
+	if c.wrapper != "" {
+		remedy = "grade " + c.wrapper + " instead, and " + remedy
+	} else if c.options.Folders != "" {
+		return nil
+	}
+
 	for _, s := range c.Students {
 		for _, p := range s.parts {
-			if c.options.Folders != "" || !mightBeSection(p.path) {
+			if !mightBeSection(p.path) {
 				continue
 			}
 
@@ -86,9 +97,7 @@ func (c *Class) CheckFolders(hasOwnSeed func(*Student, Document) bool) error {
 					func(d Document) bool { return d.place == place && hasOwnSeed(s, d) })
 			}
 			if len(folder.Places) > 1 && slices.ContainsFunc(folder.Places, isUnclaimed) {
-				return fmt.Errorf("%s has answers in several files (%s): pass --folders students if each folder is one "+
-					"student's work, or --folders sections if it has a file or folder for each student",
-					p.path, FormatList(folder.Places))
+				return fmt.Errorf("%s has answers in several files (%s): %s", p.path, FormatList(folder.Places), remedy)
 			}
 		}
 	}

@@ -71,11 +71,11 @@ func FuzzTable(f *testing.F) {
 		for _, s := range c.Students {
 			places = append(places, s.Read().Places...)
 		}
-		for r := range parsed.rows() {
+		for r, err := range parsed.rows() {
 			line := strconv.Itoa(r.line)
 			isListed := slices.Contains(places, "line "+line) || slices.Contains(parsed.skipped, line)
-			if !isListed && slices.ContainsFunc(r.cells, isStudentsAnswer) && len(r.cells) > 1 {
-				t.Fatalf("line %d was dropped", r.line)
+			if err != nil || (!isListed && slices.ContainsFunc(r.cells, isStudentsAnswer)) {
+				t.Fatalf("line %d was dropped: %v", r.line, err)
 			}
 		}
 	})

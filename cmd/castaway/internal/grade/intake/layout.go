@@ -71,7 +71,7 @@ func (s sheet) findHeader(o Options) layout {
 	l := layout{sheet: s}
 	numRows, numAnswers := 0, 0
 	for r, err := range s.rows() {
-		// A title can show an example of an answer. After a second answer, only a flag can tell us that headings follow.
+		// A title can show an example of an answer. After a second one, only a flag can tell us that headings follow.
 		if numRows++; err != nil || numRows > maxTitleRows || (numAnswers > 1 && !isHeading(o.IDColumn)) {
 			break
 		}

@@ -75,7 +75,7 @@ func (s sheet) rows() iter.Seq2[row, error] {
 			switch {
 			case limited.N == 0 && source.Len() > 0:
 				line := 1 + strings.Count(s.text[:start], "\n") + blankLines
-				yield(row{}, fmt.Errorf("line %d: the row is longer than 1 MiB, or a quote in it is never closed", line))
+				yield(row{}, fmt.Errorf("line %d: the row is longer than 1 MiB, or a quote is never closed", line))
 				return
 			case errors.Is(err, io.EOF):
 				return

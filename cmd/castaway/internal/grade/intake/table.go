@@ -86,20 +86,19 @@ func parseTable(source string, o Options) (*table, error) {
 	return t, cmp.Or(t.checkHeadings(), t.chooseAnswerColumns())
 }
 
-// checkHeadings returns an error if the IDs move to another column further down.
+// checkHeadings returns an error if other headings follow, since the columns below them mean something else.
 func (t *table) checkHeadings() error {
-	heading := t.header.at(t.idColumn)
+	isIDsHeading := func(cell string) bool { return cell != "" && strings.EqualFold(cell, t.header.at(t.idColumn)) }
 	for _, r := range t.body {
-		hasMoved := heading != "" && r.at(t.idColumn) != heading && slices.Contains(r.cells, heading)
-		if hasMoved && !slices.ContainsFunc(r.cells, isStudentsAnswer) {
+		if slices.ContainsFunc(r.cells, isIDsHeading) && !slices.ContainsFunc(r.cells, isStudentsAnswer) {
 			return fmt.Errorf("line %d: a second table with other columns starts here: save it as its own file", r.line)
 		}
 	}
 	return nil
 }
 
-// missingID matches what programs write in place of an ID: punctuation, zeros, an error such as #N/A, a long number that
-// was rounded, or Microsoft Forms' "anonymous". Rows that share one of these would pass on the best one.
+// missingID matches what programs write in place of an ID: punctuation, zeros, an error such as #N/A, a long number
+// that was rounded, or Microsoft Forms' "anonymous". Rows that share one would pass on the best one.
 // It also matches an answer that has slipped into the column.
 var missingID = LazyRegexp(`(?i)^([^\pL\pN]*|00+|#?n/a|#\w+[!?]|[0-9][.,][0-9]+e\+[0-9]+|anonymous)$|\n|://`)
 
@@ -127,7 +126,8 @@ func (c *Class) addRows(t *table, suffix string) {
 	c.Notes = append(c.Notes, fmt.Sprintf("The IDs are from the column %s%s, and the answers from %s.",
 		t.header.format(t.idColumn), suffix, t.header.format(t.answerColumns...)))
 	if len(t.skipped) > 0 {
-		c.Notes = append(c.Notes, fmt.Sprintf("Skipped %s %s%s, above the headings or with neither an ID nor an answer.",
+		c.Notes = append(c.Notes, fmt.Sprintf(
+			"Skipped %s %s%s, above the headings or with neither an ID nor an answer.",
 			english.Plural(len(t.skipped), "line", "lines"), FormatList(t.skipped), suffix))
 	}
 }
