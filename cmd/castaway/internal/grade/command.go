@@ -69,10 +69,7 @@ Guide: docs/teach/homework.md`,
 
   # Give each student a link with their own seed, then grade with those seeds.
   castaway grade 7 --seed-from-id --links --base https://example.org/lessons.html anna ben
-  castaway grade 7 --seed-from-id submissions/ > results.csv
-
-  # Grade a form's export, naming its columns.
-  castaway grade 7 --id-column Email --answer-column Link form.csv`,
+  castaway grade 7 --seed-from-id submissions/ > results.csv`,
 		Args: func(cmd *cobra.Command, args []string) error {
 			if o.links {
 				return cli.ArgCount(1, -1)(cmd, args)
