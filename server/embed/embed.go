@@ -120,6 +120,7 @@ func (s *Server) start() (err error) {
 	}
 	c.TLS.warnAboutPlaintext(slices.Concat(s.clientListeners, s.httpListeners), c.Log)
 
+	c.claimRecordName()
 	syncs := metrics.NewSyncHistogram()
 	if s.node, err = standalone.Open(c.nodeConfig(syncs.Observe)); err != nil {
 		return err

@@ -383,6 +383,18 @@ func TestUsersFilesAreLeftAlone(t *testing.T) {
 	}
 }
 
+func TestRecordingInDataDirectory(t *testing.T) {
+	dir := filepath.Join(t.TempDir(), "data")
+	config := embed.Config{Dir: dir, Record: filepath.Join(dir, "history.json")}
+	for range 2 {
+		s := start(t, config)
+		check(t, errors.Join(errOf(s.Client().Put(t.Context(), "k", "v")), s.Close()))
+	}
+	if data, _ := os.ReadFile(config.Record); bytes.Count(data, []byte(`{"type":"ok"`)) != 2 {
+		t.Errorf("the recording is %s", data)
+	}
+}
+
 // Sync replaces the client's endpoints by those of the member list.
 func TestClientWorksAfterSync(t *testing.T) {
 	for _, urls := range [][]string{nil, {"https://store:2379"}, {"unix:///run/store.sock"}} {

@@ -38,6 +38,18 @@ type recorder struct {
 	err         error
 }
 
+// claimRecordName creates the file Config.Record before the node can take its name, such as history.json in the data
+// directory. newRecorder reports any error.
+func (c *Config) claimRecordName() {
+	if c.Record == "" {
+		return
+	}
+	_ = os.Mkdir(c.Dir, 0o700)
+	if file, err := os.OpenFile(c.Record, os.O_CREATE|os.O_EXCL, 0o600); err == nil {
+		_ = file.Close()
+	}
+}
+
 // newRecorder returns a recorder that appends to the file called name. The file must be empty if the store is new,
 // and must otherwise contain its history so far. onError is called once if a write fails. Only its
 // owner can read the file.
