@@ -6,6 +6,7 @@ import (
 	"io"
 	"log/slog"
 	"net/http"
+	"os"
 	"path/filepath"
 	"reflect"
 	"slices"
@@ -263,6 +264,10 @@ func TestStoredExportsAndSnapshots(t *testing.T) {
 		restore := func(file string) *server.Node {
 			dir := t.TempDir()
 			castaway(t, "restore", filepath.Join(sample, file), "--data-dir", dir, "--exact-copy")
+			want, _ := os.ReadFile(filepath.Join(sample, "backup-history.json")) // absent if the backups carry none
+			if got, _ := os.ReadFile(filepath.Join(dir, "history.json")); !bytes.Equal(got, want) {
+				t.Errorf("%s restores the history setting %q, want %q", file, got, want)
+			}
 			return openStore(t, dir, server.Compaction{})
 		}
 		expectContents(t, restore("export"), want)
