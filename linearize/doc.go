@@ -87,7 +87,8 @@
 // order. With Model.SequentialClients, the sweep and the search hold the second operation back until the first has
 // taken effect, and a register's blocks are sorted topologically. The search doesn't even look at the second operation
 // until then, which keeps a long chain of ties as cheap as any other sequence. A model's own solver ignores ties, so
-// its order is used only if it happens to respect them.
+// its order is used only if it happens to respect them. Ties can also connect partitions, which are searched
+// together if their separate orders don't fit.
 //
 // # Windows
 //

@@ -30,6 +30,9 @@ func FindModelCore[S, I, O any](m Model[S, I, O], history []Event[I, O], v Verdi
 	if v.Result != Violation || len(v.Conflict) == 0 {
 		return Contradiction{}
 	}
+	if v.Rule == RuleClientOrder && m.Partition != nil {
+		return FindModelCore(m.Joined(history), history, v, opts)
+	}
 
 	c := &modelMinimizer[S, I, O]{
 		model:         m,

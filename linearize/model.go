@@ -50,9 +50,9 @@ type Model[S, I, O any] struct {
 	// every history that this model accepts from some state. If a history is too hard to search as a whole, the checker
 	// uses the variant to look for a violation in short parts. See "Windows" in the package documentation.
 	FromAnyState *Model[S, I, O]
-	// SequentialClients declares that each client runs one operation at a time. A client's operations on a partition
-	// then stay in order even if one is called at the same time as another returns, with ties broken by their order in
-	// the history. Operations from different clients always count as concurrent if their times are equal.
+	// SequentialClients declares that each client runs one operation at a time. A client's operations then stay in
+	// order even if one is called at the same time as another returns, with ties broken by their order in the history.
+	// Operations from different clients always count as concurrent if their times are equal.
 	SequentialClients bool
 	// Describe formats an operation. If it is nil, the input and output are printed with %v.
 	Describe func(in I, out *O) string
@@ -123,9 +123,9 @@ func (op *Event[I, O]) place() ties.Op {
 // microsecond, depending on the model.
 func DefaultModelSteps(n int) int64 { return 1<<22 + 64*int64(n) }
 
-// CheckModel decides whether history is linearizable with respect to the model m. It uses the options Steps, Poll and
-// ClientName, and ignores the others. The result is [Undecided] if the check runs out of steps or memory, or if the
-// history is malformed. Pass the verdict to [ExplainModel] to see which operations contradict each other.
+// CheckModel decides whether history is linearizable with respect to the model m. It uses the options Steps, Poll,
+// ClientName and SeparateKeys. The result is [Undecided] if the check runs out of steps or memory, or if the history is
+// malformed. Pass the verdict to [ExplainModel] to see which operations contradict each other.
 func CheckModel[S, I, O any](m Model[S, I, O], history []Event[I, O], opts Options) Verdict {
 	if err := ValidateEvents(history); err != nil {
 		return Verdict{Err: err, Reason: err.Error()}
@@ -139,6 +139,9 @@ func CheckModel[S, I, O any](m Model[S, I, O], history []Event[I, O], opts Optio
 	unfinished := mc.run(&v)
 	if v.Result == Undecided && m.FromAnyState != nil {
 		mc.checkWindows(&v, unfinished)
+	}
+	if v.Result == Linearizable && m.SequentialClients && m.Partition != nil && !opts.SeparateKeys {
+		mc.checkAcrossPartitions(&v, opts)
 	}
 	return v
 }

@@ -56,6 +56,9 @@ type Options struct {
 	Poll func(steps int64) bool
 	// ClientName, if not nil, returns the name to use for a client in reasons and explanations.
 	ClientName func(client int) string
+	// SeparateKeys accepts a history if each partition is linearizable on its own. That is weaker only if a client's
+	// operations on different partitions have equal times. See Model.Joined.
+	SeparateKeys bool
 }
 
 // DefaultSteps returns the default step budget for a [History] of n operations.
@@ -172,6 +175,8 @@ const (
 	RuleResponse
 	// RuleNoOrder is violated if no linearization explains all responses.
 	RuleNoOrder
+	// RuleClientOrder is like RuleNoOrder, but each partition has a linearization of its own. See Model.Joined.
+	RuleClientOrder
 )
 
 // String returns the rule as a sentence.
@@ -187,6 +192,8 @@ func (r Rule) String() string {
 		return "each revision up to the highest one in a response is created by some operation"
 	case RuleResponse:
 		return "a response shows the contents of the store at its revision"
+	case RuleClientOrder:
+		return "each client's operations take effect in order, even on different keys"
 	case RuleNoOrder:
 		return "all responses fit one order in which each operation takes effect between its call and its return"
 	}

@@ -39,8 +39,7 @@
 //	request, response      for an etcd-like store
 //	error                  why the operation was refused, or has no response
 //
-// Events can use Jepsen's names: process for client, value for result, and time or index for a timestamp. If the
-// timestamps of events contradict the order of their lines, Read follows the timestamps and also returns File.ByLines.
+// Events can use Jepsen's names: process for client, value for result, and time or index for a timestamp.
 // Three more line types let you name the model, mark a fault in the diagram, and list a log entry that the servers
 // applied:
 //
@@ -52,6 +51,12 @@
 // are counted from 0 unless they have the field op. Entries must be in order. A complete log includes lease grants,
 // revokes, expiries and compactions, even if they create no revision. The other lines of castaway run --json are
 // skipped.
+//
+// # The order of events
+//
+// Timestamps give the order of events, and equal ones of different clients overlap; without timestamps, the lines do.
+// If separate calls and returns have timestamps that are unreadable, incomplete, or contradict the lines, the file is
+// refused unless Options.IgnoreTimes or Options.IgnoreLines says which to trust.
 //
 // # Requests and responses
 //

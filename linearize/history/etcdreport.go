@@ -103,7 +103,6 @@ func decodeInspected(text []byte, object any, decoder *strictDecoder, inspector 
 func (b *fileBuilder) finishReport() {
 	b.inferUpdates()
 	b.WatchEvents = distinctEvents(b.Watches)
-	b.checkClients()
 
 	isHashed := false
 	for i := range b.Entries {

@@ -37,35 +37,17 @@ func (b *fileBuilder) addFault(r *record, kind eventType) {
 	}
 
 	b.events = append(b.events, -1)
-	now := int64(len(b.events))
-	b.faults = append(b.faults, faultEvent{r.takeText("f"), now})
-	for k, name := range clockFields {
-		b.moveTime(r, &b.clocks[k], name, now)
-	}
+	b.faults = append(b.faults, faultEvent{r.takeText("f"), int64(len(b.events))})
+	b.takeTimes(r, 0)
 }
 
-// placeBands sets b.Bands. ranks, unless it's nil, holds the time of each event.
-func (b *fileBuilder) placeBands(ranks []int64) {
-	b.Bands = nil
-	place := func(s stamp) int64 {
-		if b.times == nil {
-			return s.whole
-		}
-		n, _ := slices.BinarySearchFunc(b.times, s, stamp.compare)
-		return int64(n + 1)
-	}
-	for _, band := range b.bands {
-		b.Bands = append(b.Bands, Band{place(band.from), place(band.to), band.label})
-	}
+// placeBands sets b.Bands. timeOf returns the time of an event, and end is the last of those times.
+func (b *fileBuilder) placeBands(timeOf func(event int64) int64, end int64) {
+	faults := convert(b.faults, func(e faultEvent) faultEvent { return faultEvent{e.f, timeOf(e.time)} })
+	slices.SortStableFunc(faults, func(x, y faultEvent) int { return cmp.Compare(x.time, y.time) })
 
-	faults := slices.Clone(b.faults)
-	if ranks != nil {
-		for k := range faults {
-			faults[k].time = ranks[faults[k].time-1]
-		}
-		slices.SortStableFunc(faults, func(x, y faultEvent) int { return cmp.Compare(x.time, y.time) })
-	}
-	b.Bands = append(b.Bands, findBands(faults, int64(len(b.events)))...)
+	b.Bands = convert(b.bands, func(g givenBand) Band { return Band{b.rank(g.from), b.rank(g.to), g.label} })
+	b.Bands = append(b.Bands, findBands(faults, end)...)
 }
 
 // findBands returns the period of each fault. Faults of different kinds can overlap, and last until end if nothing

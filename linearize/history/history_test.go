@@ -57,7 +57,7 @@ func TestReaders(t *testing.T) {
 		},
 		{
 			name: "edn", format: history.EDN,
-			text: `{:process 0, :type :invoke, :f :write, :value 3, :index 0} ; comment
+			text: `{:process 0, :type :invoke, :f :write, :value 3} ; comment
 {:process :nemesis, :type :info, :f :start-partition, :value nil}
 #jepsen.history.Op{:process 1 :type :invoke :f :read :value nil #_ :skipped}
 {:process 1, :type :ok, :f :read, :value #{1 2}} {:process 0, :type :ok, :f :write, :value 3}
@@ -83,7 +83,7 @@ func TestReaders(t *testing.T) {
 		{
 			name: "json in an array", format: history.JSONLines,
 			text: "[\r\n {\"type\": \"invoke\", \"process\": 0,\r\n  \"f\": \"write\", \"value\": 1.0, \"time\": 5, \"index\": 0},\r\n" +
-				` {"type":"info","process":"nemesis","f":"start","value":["cut","n1"]},{"type":"ok","process":0,"f":"write","value":1,"error":["a",1]}` + "\r\n]\r\n",
+				` {"type":"info","process":"nemesis","f":"start","value":["cut","n1"]},{"type":"ok","process":0,"f":"write","value":1,"time":6,"error":["a",1]}` + "\r\n]\r\n",
 			want: []string{"0@2 [1,3] answered write 1: 1"},
 		},
 		{

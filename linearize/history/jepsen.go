@@ -64,10 +64,13 @@ func checkOperation(v any) (map[string]any, error) {
 
 // setLogTime adds the time at which the logger wrote r's line, unless that is "".
 func (r *record) setLogTime(date string) {
-	if date != "" {
+	switch {
+	case date == "":
+	case r.parseDate == nil: // nobody takes this field, so it becomes an assumption
+		r.fields = append(r.fields, field{name: "log-time", value: date})
+	default:
 		r.takeField("time")
 		r.fields = append(r.fields, field{name: "time", value: date})
-		r.isLogged = true
 	}
 }
 
@@ -178,7 +181,7 @@ func (b *fileBuilder) addLogLine(e *logLine, line int, prefix string) error {
 		field{name: "type", value: string(e.kind)}, field{name: "process", value: e.process},
 		field{name: "f", value: e.f}, field{name: "value", value: e.value}, field{name: "error", value: e.message},
 	)}
-	r.setLogTime(findDate(prefix))
+	r.setLogTime(findTime(prefix))
 	return b.addJepsenEvent(&r, e.tag)
 }
 

@@ -188,8 +188,14 @@ func (j *jsonReader) addOperation(r *record) {
 	}
 
 	e := j.addCall(r, client)
-	j.clocks[0].stamps = append(j.clocks[0].stamps, call, ret)
 	e.Outcome = takeOutcome(r)
+	e.Call = int64(2*len(j.Entries) - 1)
+	j.clocks[0].set(e.Call, call, r.line)
+	if e.Outcome != linearize.Unknown || !ret.isZero() {
+		e.Return = e.Call + 1
+		j.clocks[0].set(e.Return, ret, r.line)
+	}
+
 	switch {
 	case e.Outcome == linearize.Unknown:
 	case ret.compare(call) < 0:

@@ -42,8 +42,8 @@ type fileBuilder struct {
 	// events holds, for each call or return so far, the index in Entries of its operation, or −1 for an event of the
 	// nemesis. Until finish, the time of an event is its position here, counted from 1.
 	events []int
-	// clocks holds the timestamps that the events carry. For whole operations, the first has all calls and returns.
-	clocks [numClocks]clock
+	// clocks holds the timestamps that the events carry. A whole operation counts as two events of the first clock.
+	clocks [len(clockFields)]clock
 	// inFlight maps a client's name to the index in Entries of its current operation. If that never returns, its
 	// outcome stays unknown.
 	inFlight map[string]int
@@ -87,10 +87,10 @@ func (b *fileBuilder) addEvent(r *record, kind eventType) error {
 			"give concurrent ones different clients, or end one with \"info\" if it has no response",
 			client, b.Entries[i].Line)
 	case kind == eventInvoke:
-		i = len(b.Entries)
-		b.inFlight[client] = i
-		b.events = append(b.events, i)
+		b.inFlight[client] = len(b.Entries)
+		b.events = append(b.events, len(b.Entries))
 		b.addCall(r, client).Call = int64(len(b.events))
+		b.takeTimes(r, 0)
 	case !isInFlight:
 		return errorAt(r.line, "client %s has an %q, but no operation in flight: "+
 			"each needs an \"invoke\" line before it", client, kind)
@@ -99,9 +99,8 @@ func (b *fileBuilder) addEvent(r *record, kind eventType) error {
 		b.events = append(b.events, i)
 		b.Entries[i].Return = int64(len(b.events))
 		b.addReturn(r, i, kind)
+		b.takeTimes(r, b.Entries[i].Call)
 	}
-
-	b.takeTimes(r, &b.Entries[i], kind)
 	return b.settle(r, string(kind))
 }
 

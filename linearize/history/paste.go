@@ -88,16 +88,17 @@ func (p *patterns) hasKeyword(text string) bool {
 	return false
 }
 
-// findDate returns the first date and time in prefix, such as "2031-02-03 04:05:06,789", or "".
-func findDate(prefix string) string {
-	const year, seconds = len("2006"), len("2006-01-02 15:04:05")
-	for i := 0; i+seconds <= len(prefix); i++ {
-		if date := prefix[i:]; date[year] == '-' && date[year+3] == '-' && date[seconds-3] == ':' {
-			fraction := date[seconds:]
-			if fraction == "" || (fraction[0] != ',' && fraction[0] != '.') {
-				return date[:seconds]
+// findTime returns the first time in prefix, with its date and zone if it has them, as in "2031-02-03 04:05:06,789". It
+// returns "" if there is none.
+func findTime(prefix string) string {
+	const clock, digits = len("15:04:05"), "0123456789"
+	for start := 0; start+clock <= len(prefix); start++ {
+		if t := prefix[start : start+clock]; t[2] == ':' && t[5] == ':' && strings.Trim(t, digits+":") == "" {
+			end := len(prefix) - len(strings.TrimLeft(prefix[start:], digits+":.,Z+-"))
+			if date := start - len("2006-01-02 "); date >= 0 && prefix[date+len("2006")] == '-' {
+				start = date
 			}
-			return date[:len(date)-len(strings.TrimLeft(fraction[1:], "0123456789"))]
+			return strings.TrimRight(prefix[start:end], ":.,-")
 		}
 	}
 	return ""
@@ -175,7 +176,7 @@ func (r *ednReader) skipDecoration() {
 	if r.filter.ednStart.MatchString(body) && (!isLogged || strings.Contains(body, "{")) {
 		r.hasPrefix = body != line
 		r.isLogged = isLogged
-		r.logTime = findDate(line[:len(line)-len(body)])
+		r.logTime = findTime(line[:len(line)-len(body)])
 		for range len(line) - len(body) {
 			r.readByte()
 		}

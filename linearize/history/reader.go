@@ -58,14 +58,15 @@ type Options struct {
 	// Command parses a request that is written as an etcdctl command, such as `put x 1`. If Command is nil, such
 	// requests are an error.
 	Command func(string) (kv.Request, error)
-	// Date parses a timestamp such as "2031-02-03 04:05:06,789" into Unix time. If Date is nil, only numbers count as
-	// timestamps.
+	// Date parses a timestamp such as "2031-02-03 04:05:06,789" into Unix time. If Date is nil, a field's timestamp
+	// must be a number, and a logger's is ignored.
 	Date func(string) (seconds int64, nanoseconds int, ok bool)
 	// Independent means that each value is a pair [key value], as Jepsen's independent generators write it.
 	// It applies to files with separate lines for calls and returns.
 	Independent bool
-	// IgnoreTimes makes the lines of such a file give the order of events, even if their timestamps contradict them.
-	IgnoreTimes bool
+	// IgnoreTimes makes the lines of such a file give the order of events, and IgnoreLines its timestamps. By default,
+	// they must agree.
+	IgnoreTimes, IgnoreLines bool
 }
 
 // File is the content of a history file, or of a report of etcd's robustness tests.
@@ -88,10 +89,9 @@ type File struct {
 
 	// Assumptions lists the choices that the reader has made. Show them with every verdict on the file.
 	Assumptions linearize.Assumptions
-	// ConflictLine is the first line whose timestamp contradicts the order of the lines, or 0. If there is one, Entries
-	// follows the timestamps, and ByLines is the same file in the order of its lines.
-	ConflictLine int
-	ByLines      *File
+	// ByLines, if not nil, is the same file in the order of its lines, which agrees with the timestamps but also orders
+	// equal ones. If it is linearizable, so are Entries, and it is much faster to check if the clock is coarse.
+	ByLines *File
 
 	// times holds the timestamp of each time from 1 on, if Entries has ranks instead of the file's own numbers.
 	times []stamp
@@ -136,16 +136,17 @@ func Read(in io.Reader, options Options) (File, error) {
 
 // finish returns the file once all its lines have been read.
 func (b *fileBuilder) finish() (File, error) {
+	if len(b.events) == 0 && (b.options.Independent || b.options.IgnoreTimes) {
+		b.Assumptions.Add("ignored-option", 0,
+			"whole operations have their own keys and times, so --independent and --order don't apply")
+	}
 	switch {
 	case b.Format == EtcdReport:
 		b.finishReport()
 		return b.File, nil
 	case len(b.events) == 0:
-		if b.options.Independent {
-			b.Assumptions.Add("ignored-option", 0, `whole operations have their keys in "key", despite --independent`)
-		}
-		b.orderOperations()
-		return b.File, nil
+		b.useTimes(b.clocks[0].stamps)
+		return b.File, b.clocks[0].problem
 	}
 
 	for i := 0; b.options.Independent && i < len(b.Entries); i++ {
@@ -153,10 +154,8 @@ func (b *fileBuilder) finish() (File, error) {
 			return File{}, err
 		}
 	}
-	if err := b.orderEvents(); err != nil {
-		return File{}, err
-	}
-	return b.File, nil
+	err := b.orderEvents()
+	return b.File, err
 }
 
 // peekStart returns the first bytes of a file after white space.

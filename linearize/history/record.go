@@ -17,8 +17,6 @@ type record struct {
 	isJSON bool
 	// usesKeywords is set if a JSON line writes Clojure's keywords as strings, such as ":read".
 	usesKeywords bool
-	// isLogged is set if the field "time" is really the time at which a logger wrote the line.
-	isLogged bool
 	// parseDate is Options.Date.
 	parseDate func(string) (int64, int, bool)
 	// err describes the first field that had the wrong type.

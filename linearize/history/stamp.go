@@ -8,11 +8,8 @@ import (
 	"strings"
 )
 
-const (
-	timeForms = "a number or a date such as 2031-02-03T04:05:06.7Z"
-	// notATime is the format of an error, with a field's name and value.
-	notATime = "%s must be " + timeForms + ", found %s"
-)
+// notATime is the format of an error, with a field's name and value.
+const notATime = "%s must be a number or a date such as 2031-02-03T04:05:06.7Z, found %s"
 
 // stamp is a timestamp as a file writes it. A float64 alone would lose the nanoseconds of a Unix time.
 type stamp struct {
@@ -28,14 +25,6 @@ func (s stamp) compare(other stamp) int {
 }
 
 func (s stamp) isZero() bool { return s.whole == 0 && s.fraction == 0 }
-
-// later returns the later of two stamps, ignoring one that isn't set.
-func (s stamp) later(other stamp) stamp {
-	if !s.isSet || (other.isSet && other.compare(s) > 0) {
-		return other
-	}
-	return s
-}
 
 // isBefore reports whether both stamps are set, and s is the earlier one.
 func (s stamp) isBefore(other stamp) bool { return s.isSet && other.isSet && s.compare(other) < 0 }

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/castaway-kv/castaway/linearize/history"
 )
@@ -13,7 +12,7 @@ import (
 const (
 	writeCall = `{"type":"invoke","client":"a","f":"write","key":"k","value":1}` + "\n"
 	putCall   = `{"type":"invoke","client":"a","request":{"put":{"key":"x"}}}` + "\n"
-	ednCall   = "{:process 0, :type :invoke, :f :write, :value 1, :time 20}\n"
+	ednCall   = "{:process 0, :type :invoke, :f :write, :value 1}\n"
 )
 
 // A field that can't be used, and might change the verdict, is refused with its line.
@@ -52,7 +51,6 @@ func TestUnusableFieldsAreRefused(t *testing.T) {
 
 		ednCall + "{:process 0, :type :ok, :f :write, :value 2, :value 1}":                    "appears twice",
 		ednCall + "{:process 0, :type :ok, :f :write, :result 2}":                             "did you mean :value?",
-		ednCall + "{:process 0, :type :ok, :f :write, :value 1, :time 10}":                    "returns at 10, before its call at 20",
 		ednCall + "{:process 1, :type :ok, :f :x, :value [" + strings.Repeat("1 ", 2_000_000): "more than 2000000 elements",
 
 		"\n// Monday\n" + writeCall:                  "being read as JSON",
@@ -73,21 +71,18 @@ func TestAssumptions(t *testing.T) {
 	const whole = `{"type":"operation","client":"a","f":"read","outcome":"answered",`
 	for text, want := range map[string]string{
 		`{"type":"invoke","client":"a","f":"read","key":"","value":null,"result":0,"error":"","return":0,"outcome":""}`: "",
-		writeCall + `{"type":"ok","client":"a","f":"write","key":"k","value":1,"result":"OK","node":"n1","time":5}`:     "",
+		writeCall + `{"type":"ok","client":"a","f":"write","key":"k","value":1,"result":"OK","node":"n1"}`:              "",
 		writeCall + `{"type":"fail","client":"a","result":false,"error":"\ud83d","exception":{"a":1,"a":2}}`:            "",
 		ednCall + `{:process 0, :type :info, :f :write, :value 1, :exception #error {:a #"\d"}, :error "\b\f\0\377"}`:   "",
 		ednCall + "{:process :checker, :type :info, :f :measure}":                                                       "",
-		ednCall + "{:process 1, :type :invoke, :f :read, :time 19}":                                                     "",
 
 		ednCall + "{:process 0, :type :ok, :f :write, :value 1, :stale? true}":                                             "ignored-field",
 		ednCall + "{:process 0, :type :ok, :f :write, :value 1, :error :timeout}":                                          "ignored-field",
 		ednCall + "{:process 0, :type :info, :f :write, :value 2}":                                                         "ignored-field",
-		ednCall + `{:process 0, :type :ok, :f :write, :value 1, :time "noon"}`:                                             "unreadable-times",
 		ednCall + "{:process 0, :type :ok, :f :write, :value #my/tag 1}":                                                   "ignored-tag",
 		ednCall + "{:process :nemesis, :type :ok, :f :read, :value 7}":                                                     "nemesis",
 		writeCall + `{"type":"invoke","client":"b","f":"read","key":"1"}{"type":"invoke","client":"c","f":"read","key":1}`: "same-name",
 		"jepsen.util - 0 :invoke :cas [1 2]\njepsen.util - 0 :fail :cas [1 2]":                                             "failed-cas",
-		whole + `"call":1,"return":2}` + "\n" + whole + `"call":2,"return":3}`:                                             "equal-times",
 		whole + `"call":1,"return":3}` + "\n" + whole + `"call":2,"return":3}`:                                             "shared-client",
 		putCall + `{"type":"ok","client":"a","response":{"prev_kv":{"key":"x"}}}`:                                          "not-recorded",
 	} {
@@ -118,39 +113,6 @@ func TestDifferentValuesStayDifferent(t *testing.T) {
 		entries, _, err := readAll(fmt.Sprintf(call+call, 0, pair[0], 1, pair[1]), history.Options{})
 		if err != nil || entries[0].Key == entries[1].Key {
 			t.Errorf("%v: %v, %+v", pair, err, entries)
-		}
-	}
-}
-
-// The timestamps give the order if they contradict the lines, whatever their form.
-func TestTimesOverruleLines(t *testing.T) {
-	const (
-		edn = "{:process %d, :type :%s, :f :read, "
-		log = " INFO jepsen.util: %d :%s :read nil"
-	)
-	date := func(text string) (int64, int, bool) {
-		t, err := time.Parse(time.DateTime, text)
-		return t.Unix(), t.Nanosecond(), err == nil
-	}
-	for format, want := range map[string]string{
-		edn + ":time %d}":                     "3 to 4",
-		edn + ":index %d}":                    "3 to 4",
-		edn + ":time 1750000000.00000000%d}":  "1750000000.000000003 to 1750000000.000000004",
-		edn + `:time "2031-02-03 04:05:0%d"}`: "04:05:03 to 04:05:04",
-		"2031-02-03 04:05:06,00%[3]d{GMT}" + strings.NewReplacer("%d", "%[1]d", "%s", "%[2]s").Replace(log): "04:05:06.003 to 04:05:06.004",
-	} {
-		text := ""
-		for i, at := range []int{3, 4, 1, 2} {
-			text += fmt.Sprintf(format+"\n", i/2, []string{"invoke", "ok"}[i%2], at)
-		}
-
-		entries, f, err := readAll(text, history.Options{Date: date})
-		if err != nil || f.ConflictLine != 3 || entries[1].Return >= entries[0].Call || f.Period(&entries[0]) != want ||
-			f.ByLines.Entries[0].Return >= f.ByLines.Entries[1].Call {
-			t.Errorf("%s%v: %+v", text, err, f)
-		}
-		if entries, f, _ = readAll(text, history.Options{Date: date, IgnoreTimes: true}); entries[0].Call != 1 || len(f.Assumptions) != 1 {
-			t.Errorf("%s%+v", text, f)
 		}
 	}
 }

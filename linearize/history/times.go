@@ -13,296 +13,214 @@ import (
 // clockFields names the fields with timestamps, in order of preference. The first clock also has the field "return".
 var clockFields = [...]string{"call", "time", "index"}
 
-const numClocks = len(clockFields)
-
 // returnBeforeCall is the format of an error, with the two times.
 const returnBeforeCall = "it returns at %v, before its call at %v: take all timestamps from one counter or clock"
 
-// orderLinesRemedy ends an error about the timestamps of events.
-const orderLinesRemedy = "; if the lines are in the right order, use --order lines"
-
 // clock holds the values of one field with timestamps.
 type clock struct {
-	// name says in messages where the timestamps come from.
-	name string
-	// stamps holds the timestamp of each event, up to the last one that has any.
+	// stamps holds the timestamp of each event, up to the last one that has the field.
 	stamps []stamp
+	// first is the first timestamp other than 0, which programs also write for a field that they don't use.
+	first stamp
+	// problem describes the first value that can't be compared with the others. It matters only if the clock is used.
+	problem error
 }
 
-// at returns the timestamp of an event, counted from 1.
-func (c *clock) at(event int64) stamp {
-	if event < 1 || event > int64(len(c.stamps)) {
-		return stamp{}
+// set records the timestamp of an event, counted from 1.
+func (c *clock) set(event int64, s stamp, line int) {
+	for int64(len(c.stamps)) < event {
+		c.stamps = appendDoubling(c.stamps, stamp{})
 	}
-	return c.stamps[event-1]
+	c.stamps[event-1] = s
+
+	switch {
+	case s.isZero():
+	case !c.first.isSet:
+		c.first = s
+	case s.isDate != c.first.isDate && c.problem == nil:
+		c.problem = errorAt(line, "the timestamps mix dates and numbers: write all of them in one form")
+	}
 }
 
-// takeTimes records the timestamps of r, the latest event of operation e.
-func (b *fileBuilder) takeTimes(r *record, e *Entry, kind eventType) {
+// takeTimes records the timestamps of r, the latest event. If that is a return, call is the event of its call.
+func (b *fileBuilder) takeTimes(r *record, call int64) {
 	for k, name := range clockFields {
-		if k == 0 && kind != eventInvoke {
-			b.takeRepeatedCall(r, e)
+		if k == 0 && call > 0 {
+			b.moveTime(r, &b.clocks[k], name, call) // some programs write both times when an operation ends
 			name = "return"
 		}
 		b.moveTime(r, &b.clocks[k], name, int64(len(b.events)))
 	}
 }
 
-// takeRepeatedCall handles the time of a call if it comes with the return.
-func (b *fileBuilder) takeRepeatedCall(r *record, e *Entry) {
-	c := &b.clocks[0]
-	first := c.at(e.Call)
-	if !first.isSet {
-		b.moveTime(r, c, "call", e.Call)
-	} else if again := takeStamp(r, "call"); !again.isZero() && again.compare(first) != 0 {
-		r.failf("the operation was called at %v here, but at %v on line %d: keep only one", again, first, e.Line)
-	}
-}
-
 // moveTime moves a field of r into c, as the timestamp of an event.
 func (b *fileBuilder) moveTime(r *record, c *clock, name string, event int64) {
-	s, v := r.takeTime(name)
-	if !s.isSet {
-		switch {
-		case isEmpty(v):
-		case b.options.IgnoreTimes:
-			b.noteIgnored(r.line, r.quote(name))
-		case r.isJSON && c == &b.clocks[0]:
-			r.failf(notATime+orderLinesRemedy, r.quote(name), quoteExcerpt(Text(v)))
-		default: // "time" and "index" may hold anything
-			b.Assumptions.Add("unreadable-times", r.line, "the unreadable times in "+r.quote(name)+
-				" wouldn't change the order of events; to have them checked, write each as "+timeForms)
-		}
-		return
+	switch s, v := r.takeTime(name); {
+	case b.options.IgnoreTimes, c.problem != nil:
+	case !isEmpty(v):
+		c.problem = errorAt(r.line, notATime, r.quote(name), quoteExcerpt(Text(v)))
+	case !s.isSet:
+	case event > int64(len(c.stamps)) || !c.stamps[event-1].isSet:
+		c.set(event, s, r.line)
+	case !s.isZero() && s != c.stamps[event-1]:
+		c.problem = errorAt(r.line, "the operation was called at %v here, but at %v above: keep only one",
+			s, c.stamps[event-1])
 	}
-
-	if c.name == "" {
-		c.name = "the times in " + r.quote(name)
-		if r.isLogged {
-			c.name = "the times of the log"
-		}
-	}
-	for int64(len(c.stamps)) < event {
-		c.stamps = appendDoubling(c.stamps, stamp{})
-	}
-	c.stamps[event-1] = s
 }
 
-// orderEvents decides whether the lines or the timestamps give the order of events.
+// orderEvents puts separate calls and returns in order. See "The order of events" in the package documentation.
 func (b *fileBuilder) orderEvents() error {
-	var deciding *clock
-	isSettled := false // a clock has decided, or confirms the order of all lines
-	for k := range b.clocks {
-		c := &b.clocks[k]
-		if !slices.ContainsFunc(c.stamps, func(s stamp) bool { return !s.isZero() }) {
-			continue
-		}
-
-		switch line := b.findConflict(c); {
-		case line == 0:
-			isSettled = isSettled || b.findUntimed(c) == nil
-		case !isSettled && !b.options.IgnoreTimes:
-			deciding, isSettled = c, true
-			b.ConflictLine = line
-		default:
-			b.Assumptions.Add("ignored-times", line, c.name+" don't give the order of events and were ignored")
-		}
+	b.placeBands(func(event int64) int64 { return event }, int64(len(b.events)))
+	k := slices.IndexFunc(b.clocks[:], func(c clock) bool { return c.first.isSet || c.problem != nil })
+	if k < 0 {
+		k = slices.IndexFunc(b.clocks[:], func(c clock) bool { return c.stamps != nil })
 	}
-
-	b.placeBands(nil)
-	if deciding == nil {
+	if k < 0 && !b.options.IgnoreLines {
 		return nil
 	}
-	return b.orderBy(deciding)
+
+	c := &b.clocks[max(k, 0)]
+	c.stamps = append(c.stamps, make([]stamp, len(b.events)-len(c.stamps))...)
+	if problem, ok := cmp.Or(c.problem, b.checkPeriods(c.stamps)).(*Error); ok { //nolint:errorlint // not wrapped
+		problem.Text += "; if the lines are in the right order, use --order lines"
+		return problem
+	}
+
+	if !b.options.IgnoreLines {
+		tieLine, err := b.compareWithLines(c.stamps)
+		if tieLine == 0 { // unless there is an error, the lines say exactly what the times say
+			return err
+		}
+
+		b.ByLines = new(b.File)
+		b.Entries = slices.Clone(b.Entries)
+		b.Assumptions = slices.Clone(b.Assumptions)
+		b.Assumptions.Add("equal-times", tieLine, "different clients overlap if their times are equal; "+
+			"if they wrote to one file as events happened, --order lines is stricter")
+	}
+	b.useTimes(c.stamps)
+	return nil
 }
 
-// findConflict returns the first line on which c puts a call and a return in the opposite order than the lines do, or
-// 0. Two calls or two returns can swap places without affecting the verdict.
-func (b *fileBuilder) findConflict(c *clock) (line int) {
-	// started is the time of the latest call so far. finished is the latest time of an operation that has returned, and
-	// earliest holds its value at each client's last call.
-	var started, finished stamp
-	earliest := make([]stamp, len(b.clientIDs))
+// checkPeriods returns an error unless each operation has the timestamps that a verdict depends on.
+func (b *fileBuilder) checkPeriods(stamps []stamp) error {
+	const missing = "this event has no timestamp: give every line one, in the same field"
+	for i := range b.Entries {
+		e := &b.Entries[i]
+		switch call := stamps[e.Call-1]; {
+		case !call.isSet:
+			return errorAt(e.Line, missing)
+		case e.Outcome == linearize.Unknown:
+		case !stamps[e.Return-1].isSet:
+			return errorAt(e.ReturnLine, missing)
+		case stamps[e.Return-1].compare(call) < 0:
+			return errorAt(e.ReturnLine, returnBeforeCall, stamps[e.Return-1], call)
+		}
+	}
+	return nil
+}
 
+// compareWithLines returns an error if the stamps put a call and a return in the opposite order than the lines do. Two
+// calls or two returns can swap places without affecting the verdict. Otherwise, it returns the first line on which a
+// call and a return have the same time, or 0.
+func (b *fileBuilder) compareWithLines(stamps []stamp) (tieLine int, err error) {
+	const conflict = "the time %v is earlier than %v above, which contradicts the order of the lines: use " +
+		"--order times if all clients shared one clock, or --order lines if they wrote to one file as events happened"
+
+	var lastCall, lastReturn stamp
 	for k, i := range b.events {
 		if i < 0 {
 			continue
 		}
 
-		e := &b.Entries[i]
-		s := c.at(int64(k + 1))
-		switch {
-		case e.Call == int64(k+1):
-			if s.isBefore(finished) {
-				return e.Line
+		e, s := &b.Entries[i], stamps[k]
+		line, own, opposite := e.Line, &lastCall, lastReturn
+		if e.Call != int64(k+1) {
+			line, own, opposite = e.ReturnLine, &lastReturn, lastCall
+			if e.Outcome == linearize.Unknown {
+				continue
 			}
-			earliest[e.Client] = finished
-			started = started.later(s)
-		case e.Outcome != linearize.Unknown:
-			if s.isBefore(started) || s.isBefore(earliest[e.Client]) {
-				return e.ReturnLine
-			}
-			finished = finished.later(s).later(c.at(e.Call))
+		}
+
+		if s.isBefore(opposite) {
+			return 0, errorAt(line, conflict, s, opposite)
+		}
+		if s == opposite {
+			tieLine = cmp.Or(tieLine, line)
+		}
+		if !s.isBefore(*own) {
+			*own = s
 		}
 	}
-	return 0
+	return tieLine, nil
 }
 
-// findUntimed returns the first operation for whose call or return c has no timestamp, or nil.
-func (b *fileBuilder) findUntimed(c *clock) *Entry {
-	for i := range b.Entries {
-		if e := &b.Entries[i]; !c.at(e.Call).isSet || (e.Outcome != linearize.Unknown && !c.at(e.Return).isSet) {
-			return e
-		}
+// useTimes replaces the position of each call and return by its time, which the positions find in stamps.
+func (b *fileBuilder) useTimes(stamps []stamp) {
+	for k := 1; k < len(stamps); k++ {
+		stamps[k] = cmp.Or(stamps[k], stamps[k-1]) // only for the diagram, since the verdict doesn't need it
 	}
-	return nil
-}
+	if slices.ContainsFunc(stamps, func(s stamp) bool { return s.fraction > 0 || s.isDate || s.whole < 0 }) {
+		b.times = slices.Clone(stamps)
+		slices.SortFunc(b.times, stamp.compare)
+		b.times = slices.Compact(b.times)
+	}
 
-// orderBy replaces the order of the lines by that of the timestamps in c.
-func (b *fileBuilder) orderBy(c *clock) error {
-	if e := b.findUntimed(c); e != nil {
-		return errorAt(b.ConflictLine, "%s contradict the order of the lines, but the operation on line %d "+
-			"lacks one: add a time to every line"+orderLinesRemedy, c.name, e.Line)
-	}
+	timeOf := func(event int64) int64 { return b.rank(stamps[event-1]) }
 	for i := range b.Entries {
 		e := &b.Entries[i]
-		if call, ret := c.at(e.Call), c.at(e.Return); e.Outcome != linearize.Unknown && ret.isBefore(call) {
-			return errorAt(e.ReturnLine, returnBeforeCall+orderLinesRemedy, ret, call)
-		}
-	}
-
-	byLines := b.File
-	byLines.Entries = slices.Clone(b.Entries)
-	byLines.Assumptions = slices.Clone(b.Assumptions)
-	b.ByLines = &byLines
-	b.Assumptions.Add("order-of-times", b.ConflictLine,
-		c.name+" come from one clock and give the order of events where the lines contradict them")
-
-	// An event without a time, which can't be one that the verdict depends on, directly follows the line before it.
-	stamps := make([]stamp, len(b.events))
-	for k := range stamps {
-		if stamps[k] = c.at(int64(k + 1)); !stamps[k].isSet && k > 0 {
-			stamps[k] = stamps[k-1]
-		}
-	}
-	ranks := b.rank(stamps, true)
-	for i := range b.Entries {
-		e := &b.Entries[i]
-		e.Call = ranks[e.Call-1]
+		e.Call = timeOf(e.Call)
 		if e.Return > 0 {
-			e.Return = max(e.Call, ranks[e.Return-1])
+			e.Return = max(e.Call, timeOf(e.Return))
 		}
 	}
-	b.placeBands(ranks)
-	b.checkClients()
-	return nil
+	b.placeBands(timeOf, b.rank(slices.MaxFunc(stamps, stamp.compare)))
+
+	if b.Entries[0].Request == nil { // History.Validate refuses requests of one client that overlap
+		b.separateThreads()
+	}
 }
 
-// orderOperations sets the times of whole operations. Fractions and dates are replaced by their ranks.
-func (b *fileBuilder) orderOperations() {
-	stamps := b.clocks[0].stamps
-	var ranks []int64
-	if slices.ContainsFunc(stamps, func(s stamp) bool { return s.fraction > 0 || s.isDate }) {
-		ranks = b.rank(stamps, false)
+// rank returns the number that stands for s in the file's entries and bands.
+func (f *File) rank(s stamp) int64 {
+	if f.times == nil {
+		return s.whole
 	}
+	n, _ := slices.BinarySearchFunc(f.times, s, stamp.compare)
+	return int64(n + 1)
+}
 
+// separateThreads gives each operation its own ID if its client has operations that overlap.
+func (b *fileBuilder) separateThreads() {
+	byClient := make([][]*Entry, len(b.clientIDs))
 	for i := range b.Entries {
 		e := &b.Entries[i]
-		e.Call, e.Return = stamps[2*i].whole, stamps[2*i+1].whole
-		if ranks != nil {
-			e.Call = ranks[2*i]
-			if e.Outcome != linearize.Unknown || !stamps[2*i+1].isZero() {
-				e.Return = ranks[2*i+1]
+		byClient[e.Client] = append(byClient[e.Client], e)
+	}
+
+	unusedID := len(byClient)
+	for _, ops := range byClient {
+		slices.SortFunc(ops, func(x, y *Entry) int {
+			return ties.Compare(place.Of(&x.Operation), place.Of(&y.Operation))
+		})
+		for k, e := range ops[1:] {
+			if ops[k].Outcome == linearize.Unknown || ops[k].Return <= e.Call {
+				continue
 			}
-		}
-	}
-	b.placeBands(nil)
-	b.checkClients()
-}
 
-// rank numbers the stamps from 1 in order of time, and stores the time of each rank in b.times. Equal stamps share a
-// rank, unless areLines is set and they are consecutive: then they come from one log, which wrote them in order.
-func (b *fileBuilder) rank(stamps []stamp, areLines bool) []int64 {
-	order := make([]int, len(stamps))
-	for k := range order {
-		order[k] = k
-	}
-	slices.SortFunc(order, func(x, y int) int { return cmp.Or(stamps[x].compare(stamps[y]), cmp.Compare(x, y)) })
-
-	ranks := make([]int64, len(stamps))
-	for len(order) > 0 {
-		n := 1
-		for n < len(order) && stamps[order[n]].compare(stamps[order[0]]) == 0 {
-			n++
-		}
-
-		keepsOrder := areLines && order[n-1]-order[0] == n-1
-		for position, k := range order[:n] {
-			if position == 0 || keepsOrder {
-				b.times = append(b.times, stamps[k])
-			}
-			ranks[k] = int64(len(b.times))
-		}
-		order = order[n:]
-	}
-	return ranks
-}
-
-// checkClients compares the times with the rule that a client runs one operation at a time.
-func (b *fileBuilder) checkClients() {
-	at := func(i int) ties.Op { return place.Of(&b.Entries[i].Operation) }
-	byClient := map[int][]int{}
-	for i := range b.Entries {
-		byClient[b.Entries[i].Client] = append(byClient[b.Entries[i].Client], i)
-	}
-
-	unusedID := len(b.clientIDs)
-	for first := range b.Entries {
-		ops := byClient[b.Entries[first].Client]
-		if len(ops) == 0 || ops[0] != first {
-			continue
-		}
-		ops = slices.Clone(ops)
-		slices.SortStableFunc(ops, func(x, y int) int { return ties.Compare(at(x), at(y)) })
-
-		switch overlap, tie := b.findTouching(ops); {
-		case overlap != nil && overlap.Request == nil: // History.Validate refuses requests that overlap
-			b.Assumptions.Add("shared-client", overlap.Line,
-				"if a client's operations overlap, several threads share its name, so those operations are "+
-					"ordered only by their timestamps")
-			for _, i := range ops {
-				b.Entries[i].Client = unusedID
+			b.Assumptions.Add("shared-client", e.Line, "if a client's operations overlap, several threads share its "+
+				"name, so those operations are ordered only by their timestamps")
+			for _, e := range ops {
+				e.Client = unusedID
 				unusedID++
 			}
-		case tie != nil:
-			b.Assumptions.Add("equal-times", tie.Line, "one client's operations stay in order if their times are "+
-				"equal, except across keys that are checked separately; those of different clients then overlap")
+			break
 		}
 	}
 }
 
-// findTouching returns the first of a client's operations that was called before an earlier one returned, and the first
-// that was called at that very time. ops holds their indices in order.
-func (b *fileBuilder) findTouching(ops []int) (overlap, tie *Entry) {
-	var previous *Entry
-	for _, i := range ops {
-		e := &b.Entries[i]
-		switch {
-		case previous == nil || previous.Return < e.Call:
-		case previous.Return > e.Call:
-			return e, tie
-		case tie == nil:
-			tie = e
-		}
-		if e.Outcome != linearize.Unknown {
-			previous = e
-		}
-	}
-	return nil, tie
-}
-
-// Period returns an operation's timestamps as written in the file, for cases where Entries holds only their ranks. That
-// happens when the timestamps are fractions or dates, or when they override the line order. Otherwise, it returns "".
+// Period returns an operation's timestamps as written in the file, if Entries holds only their ranks because they are
+// fractions, dates, or negative. Otherwise, it returns "".
 func (f *File) Period(e *Entry) string {
 	switch {
 	case f.times == nil:

@@ -8,27 +8,24 @@ import (
 	"github.com/castaway-kv/castaway/linearize/history"
 )
 
-// noteAck records an assumption if expectAck accepts a result of e that could also describe the state, such as a
-// counter's new value, a queue's length, or whether a set has changed.
+// noteAck records an assumption if the model takes e's response to say only whether e took effect, although it could
+// also describe the state, such as a counter's new value or a queue's length.
 func (n Named) noteAck(e *history.Entry, assumptions *linearize.Assumptions) {
-	switch e.F {
-	case "add", "increment", "decrement", "remove", "append", "enqueue", "push":
-	default:
-		return
-	}
-
 	line := cmp.Or(e.ReturnLine, e.Line)
-	switch {
-	case e.Outcome != linearize.Completed:
-	case e.HasResultField && toScalar(e.Result) == toScalar(e.Value):
-		text := "the result of " + e.F + " only repeats its value"
-		if n.Name == "counter" {
-			text += "; if it's the counter's new value, call the operation add-and-get"
+	switch e.F {
+	case "dequeue", "pop":
+		if e.Outcome == linearize.Refused {
+			assumptions.Add("failed-removal", line,
+				"a "+e.F+" that failed says nothing about the "+n.Name+"; if that was empty, record the result nil")
 		}
-		assumptions.Add("echoed-result", line, text)
-	case n.Name == "set" && e.Result == true && e.Value != true:
-		assumptions.Add("true-result", line,
-			"the result true means that "+e.F+" succeeded, not that it changed the set")
+	case "add", "increment", "decrement", "remove", "append", "enqueue", "push":
+		if e.HasResultField && toScalar(e.Result) == toScalar(e.Value) {
+			text := "the result of " + e.F + " only repeats its value"
+			if n.Name == "counter" {
+				text += "; if it's the counter's new value, call the operation add-and-get"
+			}
+			assumptions.Add("echoed-result", line, text)
+		}
 	}
 }
 

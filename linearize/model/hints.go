@@ -46,7 +46,7 @@ func (p *prepared[S, I, O]) Hints(v linearize.Verdict, opts linearize.Options) [
 
 // mistakeHints suggests recording mistakes that would explain v, if that is a violation.
 func (p *prepared[S, I, O]) mistakeHints(v linearize.Verdict, opts linearize.Options) []string {
-	if v.Result != linearize.Violation || len(v.Conflict) == 0 {
+	if v.Result != linearize.Violation || len(v.Conflict) == 0 || v.Rule == linearize.RuleClientOrder {
 		return nil
 	}
 

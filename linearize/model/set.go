@@ -2,6 +2,7 @@ package model
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/castaway-kv/castaway/linearize"
@@ -12,6 +13,8 @@ import (
 type setElements struct {
 	values  []any
 	numbers map[any]int
+	// adds counts the adds of each element, if the sets start empty.
+	adds map[any]int
 }
 
 // number returns the bit of element v, and assigns one if necessary.
@@ -117,15 +120,15 @@ type setInput struct {
 type setOutput struct {
 	all       elementSet
 	isPresent bool
+	// isTested is set if an add or a remove also shows, in isPresent, whether the element was there before.
+	isTested bool
 }
 
 // step is the sequential specification of a set.
 func (s setState) step(in setInput, out *setOutput) (setState, bool) {
 	switch {
-	case in.f == "add":
-		return s.with(in.element, true), true
-	case in.f == "remove":
-		return s.with(in.element, false), true
+	case in.f == "add", in.f == "remove":
+		return s.with(in.element, in.f == "add"), out == nil || !out.isTested || s.allows(in.element, out.isPresent)
 	case out == nil:
 		return s, true
 	case in.f == "contains":
@@ -140,8 +143,15 @@ func (s setState) step(in setInput, out *setOutput) (setState, bool) {
 }
 
 // setAdapter returns a model of sets, and a parser for its operations in history files.
-func setAdapter([]history.Entry, Initial) *adapter[setState, setInput, setOutput] {
-	elements := &setElements{numbers: map[any]int{}}
+func setAdapter(entries []history.Entry, initial Initial) *adapter[setState, setInput, setOutput] {
+	elements := &setElements{numbers: map[any]int{}, adds: map[any]int{}}
+	isStrict := slices.ContainsFunc(entries, func(e history.Entry) bool { return e.Result == changedSet(true) })
+	for i := 0; isStrict && !initial.allKeys.given && len(initial.keys) == 0 && i < len(entries); i++ {
+		if entries[i].F == "add" {
+			elements.adds[toScalar(entries[i].Value)]++
+		}
+	}
+
 	return &adapter[setState, setInput, setOutput]{
 		model: linearize.Model[setState, setInput, setOutput]{
 			Step: setState.step,
@@ -207,6 +217,8 @@ func (e *setElements) describe(in setInput, out *setOutput) string {
 		return desc + ": " + e.format(out.all)
 	case in.f == "contains" && out != nil:
 		return fmt.Sprintf("%s: %t", desc, out.isPresent)
+	case out != nil && out.isTested:
+		return fmt.Sprintf("%s: %t", desc, out.isPresent == (in.f == "remove"))
 	}
 	return withOutcome(desc, out != nil)
 }
@@ -233,7 +245,14 @@ func (e *setElements) parse(entry *history.Entry) (in setInput, out setOutput, e
 	}
 	in.element = e.number(entry.Value)
 
-	switch {
+	switch hasChanged, isStrict := entry.Result.(changedSet); {
+	case isStrict:
+		out.isPresent = bool(hasChanged) == (in.f == "remove")
+		// An element's only add always changes the set. Leaving that out keeps the history within reach of solveSet.
+		out.isTested = in.f == "remove" || out.isPresent || e.adds[toScalar(entry.Value)] != 1
+	case in.f != "contains" && entry.Result == false:
+		err = fmt.Errorf("%s returned false: use --results strict if that means that the set didn't change, "+
+			`or record it as "fail"`, in.f)
 	case in.f != "contains":
 		err = expectAck(entry)
 	case entry.Result == true:

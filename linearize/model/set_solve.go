@@ -29,7 +29,7 @@ func solveSet(start setState, ops []linearize.Event[setInput, setOutput], _ func
 	var mentioned *bitSet
 	for i, op := range ops {
 		switch {
-		case op.Input.f == "remove", start.isPartial:
+		case op.Input.f == "remove", op.Output.isTested, start.isPartial:
 			return linearize.Solution{}
 		case op.Input.f == "read":
 			reads = append(reads, i)

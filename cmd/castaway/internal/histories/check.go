@@ -21,10 +21,12 @@ import (
 type checkFlags struct {
 	model, format, report string
 	checker, order        string
+	results               string
 	initial               []string
 	timeout               time.Duration
 	steps                 int64
 	independent, json     bool
+	separateKeys          bool
 	quiet, verbose        bool
 }
 
@@ -54,10 +56,7 @@ field, refuses the file, or tells you what it assumed.
 If the search for a valid order of operations takes too many steps, the verdict
 is "undecided". Reaching that limit can take half a minute.
 
-Guide: docs/test/histories.md
-
-Exit status: 0 if every history is linearizable, 1 if one is not, 2 for invalid
-input, 3 if one is undecided.`,
+Guide: docs/test/histories.md`,
 		Example: `  # Find a stale read.
   castaway check stale
 
@@ -82,14 +81,18 @@ input, 3 if one is undecided.`,
 			"infer it from the responses; can be repeated")
 	f.StringVar(&flags.format, "format", "detect", "read this `format`: detect, jsonl, edn, jepsen-log, etcd-report")
 	f.StringVar(&flags.order, "order", "",
-		"`source` of the order of events if timestamps contradict the lines: times or lines "+
-			"(default: both must give the same verdict)")
+		"`source` of the order of events: times or lines (default: times, which must agree with the lines)")
+	f.StringVar(&flags.results, "results", "",
+		"`reading` of true from a set's add or remove, and of a failed dequeue or pop: strict if they describe "+
+			"the contents, or loose (default: both must pass)")
 	f.DurationVar(&flags.timeout, "timeout", 0, "give up after this `time`, such as 30s (default: no limit)")
 	f.Int64Var(&flags.steps, "steps", 0,
 		"give up a search after this `number` of steps; unlike --timeout, this gives the same verdict on every machine")
 	f.StringVar(&flags.report, "report", "", "also write the verdict and a diagram of the history to this HTML `file`")
 	f.BoolVar(&flags.independent, "independent", false,
 		"read each value as a pair [key value], as Jepsen's independent generators write it")
+	f.BoolVar(&flags.separateKeys, "separate-keys", false,
+		"don't keep a client's operations on different keys in order if their times are equal")
 	f.BoolVar(&flags.json, "json", false, "print each verdict as a JSON object")
 	f.BoolVar(&flags.quiet, "quiet", false, "don't show progress")
 	f.BoolVarP(&flags.verbose, "verbose", "v", false, "also print which algorithm reached the verdict")
@@ -111,10 +114,10 @@ const (
 	valuesModel = "etcd-no-revisions"
 )
 
-// The values of --order.
+// The values of --order and --results.
 const (
-	timesOrder = "times"
-	linesOrder = "lines"
+	timesOrder, linesOrder      = "times", "lines"
+	strictResults, looseResults = "strict", "loose"
 )
 
 // runCheck checks each history file in args. It returns cli.ErrCheckFailed if any history has a violation, and
@@ -129,6 +132,9 @@ func runCheck(cmd *cobra.Command, args []string, flags *checkFlags) error {
 	}
 	if !slices.Contains([]string{"", timesOrder, linesOrder}, flags.order) {
 		return fmt.Errorf("--order: unknown order %q: use %s or %s", flags.order, timesOrder, linesOrder)
+	}
+	if !slices.Contains([]string{"", strictResults, looseResults}, flags.results) {
+		return fmt.Errorf("--results: unknown reading %q: use %s or %s", flags.results, strictResults, looseResults)
 	}
 
 	format, err := history.ParseFormat(flags.format)
@@ -182,5 +188,6 @@ func runCheck(cmd *cobra.Command, args []string, flags *checkFlags) error {
 		verdicts = append(verdicts, c.verdict)
 	}
 	return conclude(out, verdicts, flags,
-		cli.GivenFlags(cmd, "model", "checker", "initial", "format", "order", "timeout", "steps", "independent"))
+		cli.GivenFlags(cmd, "model", "checker", "initial", "format", "order", "results", "timeout", "steps",
+			"independent", "separate-keys"))
 }

@@ -55,11 +55,15 @@ type textFile struct {
 
 func (f textFile) Read(p []byte) (int, error) { return f.text.Read(p) }
 
-// parseDate implements history.Options.Date for RFC 3339. Like loggers, it allows a space for the T and a missing zone.
+// parseDate implements history.Options.Date for RFC 3339. Like loggers, it allows a space for the T, and a zone that
+// lacks its colon or, meaning UTC, is missing.
 func parseDate(date string) (seconds int64, nanoseconds int, ok bool) {
+	date = strings.ToUpper(date)
 	layout := "2006-01-02T15:04:05"
-	if strings.ContainsAny(date[min(len(date), len(layout)):], "Z+-") {
-		layout = time.RFC3339
+	if i := strings.IndexAny(date[min(len(date), len(layout)):], "Z+-"); i >= 0 && date[len(date)-len(":00")] == ':' {
+		layout += "Z07:00"
+	} else if i >= 0 {
+		layout += "Z0700"
 	}
 	t, err := time.Parse(layout, strings.Replace(date, " ", "T", 1))
 	return t.Unix(), t.Nanosecond(), err == nil

@@ -51,7 +51,8 @@ func (c *fileChecker) checkFile(stdin io.Reader) error {
 		// The zero Result is Undecided.
 		v := linearize.Verdict{Reason: "the time limit was reached while reading the history: use a longer --timeout"}
 		e := linearize.NewExplanation(v, linearize.Contradiction{}, nil)
-		return c.reportVerdict(&findings{file: &history.File{}, verdict: v, explanation: e})
+		c.reportVerdict(&findings{file: &history.File{}, verdict: v, explanation: e})
+		return nil
 	}
 	if errors.Is(err, fs.ErrNotExist) {
 		return cli.SuggestExamples(historyError(c.name, err), c.name, ExampleNames())
@@ -65,11 +66,12 @@ func (c *fileChecker) checkFile(stdin io.Reader) error {
 		}
 	}
 
-	f, err := c.checkOrders(file)
+	f, err := c.checkHistory(file)
 	if err != nil {
 		return historyError(c.name, err)
 	}
-	return c.reportVerdict(f)
+	c.reportVerdict(f)
+	return nil
 }
 
 // readFile reads the history c.name. A file is read only while time is left.
@@ -98,7 +100,8 @@ func (c *fileChecker) readFile(stdin io.Reader) (history.File, error) {
 
 	options := history.Options{
 		Format: c.format, Command: etcdctl.ParseRequest, Date: parseDate,
-		Independent: c.flags.independent, IgnoreTimes: c.flags.order == linesOrder,
+		Independent: c.flags.independent,
+		IgnoreTimes: c.flags.order == linesOrder, IgnoreLines: c.flags.order == timesOrder,
 	}
 	return history.Read(newTextReader(timedReader{c.progress.Reader(in, size), c.hasTimeLeft}), options)
 }
@@ -170,9 +173,10 @@ func (c *fileChecker) options(file *history.File) linearize.Options {
 	}
 
 	return linearize.Options{
-		Steps:       c.flags.steps,
-		WatchEvents: file.WatchEvents,
-		ClientName:  func(client int) string { return clientNames[client] },
+		Steps:        c.flags.steps,
+		SeparateKeys: c.flags.separateKeys,
+		WatchEvents:  file.WatchEvents,
+		ClientName:   func(client int) string { return clientNames[client] },
 		Poll: func(steps int64) bool {
 			c.progress.ShowSteps(steps)
 			return c.hasTimeLeft()

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/linearize/crosscheck"
 	"github.com/castaway-kv/castaway/linearize/history"
@@ -22,50 +23,31 @@ type findings struct {
 
 	verdict     linearize.Verdict
 	explanation linearize.Explanation
-	// unconstrained says why the history can't fail, if so.
-	unconstrained string
+	// doubt says why a linearization doesn't count as a pass, if so.
+	doubt string
 	// porcupine is set if it has reached the verdict on its own, and can draw the history.
 	porcupine *crosscheck.Checker
+	// isShortcut is set if only a pass will be reported.
+	isShortcut bool
 }
 
-// checkOrders checks file. If its timestamps contradict its lines, both orders must lead to the same verdict, because
-// we can't tell which of them the test got right.
-func (c *fileChecker) checkOrders(file history.File) (*findings, error) {
-	f, err := c.checkEntries(file)
-	if err != nil || file.ByLines == nil || c.flags.order == timesOrder {
-		return f, err
+// checkHistory checks file. If the order of its lines passes, that spares it the search among equal times.
+func (c *fileChecker) checkHistory(file history.File) (*findings, error) {
+	if file.ByLines != nil && !hasStoppedClock(file.Entries) {
+		f := &findings{file: file.ByLines, isShortcut: true}
+		if c.checkEntries(f) == nil && f.result() == linearize.Linearizable {
+			return f, nil
+		}
 	}
 
-	advise := func(outcome string) string {
-		return fmt.Sprintf("the timestamps contradict the order of the lines, and the history %s: "+
-			"use --order %s if all clients shared one clock, or --order %s if they wrote to one file",
-			outcome, timesOrder, linesOrder)
-	}
-	if f.result() == linearize.Undecided {
-		f.explanation.Hints = append(f.explanation.Hints, advise("is undecided by the timestamps"))
-		return f, nil
-	}
-
-	byLines, err := c.checkEntries(*file.ByLines)
-	if err != nil || byLines.result() == f.result() {
-		return f, nil //nolint:nilerr // lines that make no sense leave only the times
-	}
-	outcomes := [...]string{
-		linearize.Linearizable: "passes", linearize.Violation: "fails", linearize.Undecided: "is undecided",
-	}
-	advice := advise(outcomes[f.result()] + " by the timestamps but " + outcomes[byLines.result()] + " by the lines")
-	if byLines.result() == linearize.Undecided {
-		byLines.explanation.Hints = append(byLines.explanation.Hints, advice)
-		return byLines, nil
-	}
-	return nil, &history.Error{Line: file.ConflictLine, Text: advice}
-}
-
-// checkEntries checks file in the order that its entries have.
-func (c *fileChecker) checkEntries(file history.File) (*findings, error) {
 	f := &findings{file: &file}
+	return f, c.checkEntries(f)
+}
+
+// checkEntries fills in f, which has only its file.
+func (c *fileChecker) checkEntries(f *findings) error {
 	if err := f.chooseModel(c.flags.model); err != nil {
-		return nil, err
+		return err
 	}
 
 	var err error
@@ -78,11 +60,11 @@ func (c *fileChecker) checkEntries(file history.File) (*findings, error) {
 		err = c.checkStore(f)
 	}
 
-	if hasStoppedClock(file.Entries) {
-		f.unconstrained = "all timestamps are equal, so even a stale read would pass: " +
+	if hasStoppedClock(f.file.Entries) {
+		f.doubt = "all timestamps are equal, so even a stale read would pass: " +
 			"take them from a finer clock or from a counter that all clients share"
 	}
-	return f, err
+	return err
 }
 
 // hasStoppedClock reports whether entries come from several clients but were all called and answered at the same time.
@@ -135,7 +117,12 @@ func (c *fileChecker) checkModel(f *findings) error {
 	if !ok {
 		return fmt.Errorf("unknown model %q: use --model with one of %s", f.model, strings.Join(modelNames(), ", "))
 	}
-	p, err := m.Prepare(f.file.Entries, model.Options{Initial: c.initial, Guessed: f.guessReason != ""})
+	strict, meaning := m.ReadStrictly(f.file.Entries)
+	if c.flags.results == strictResults {
+		f.file.Entries = strict
+	}
+	modelOptions := model.Options{Initial: c.initial, Guessed: f.guessReason != ""}
+	p, err := m.Prepare(f.file.Entries, modelOptions)
 	if err != nil {
 		return err
 	}
@@ -150,13 +137,35 @@ func (c *fileChecker) checkModel(f *findings) error {
 		c.checkWithPorcupine(f, p.Porcupine(), p)
 	} else {
 		f.verdict = crosscheck.Fallback(p.Check(options), p.Porcupine, options)
+		if !c.acceptVerdict(f) {
+			return nil
+		}
 		f.explanation = linearize.NewExplanation(f.verdict, p.Core(f.verdict, options), f.showOperation)
 	}
 
 	f.explanation.Hints = append(f.explanation.Hints, p.Hints(f.verdict, options)...)
 	f.explanation.Assumptions = p.Assumptions(f.verdict, options)
-	f.unconstrained = p.Unconstrained()
+	f.doubt = p.Unconstrained()
+
+	// The strict reading only adds conditions, so a violation doesn't depend on it.
+	if meaning != "" && c.flags.results == "" && f.verdict.Result == linearize.Linearizable {
+		if p, err = m.Prepare(strict, modelOptions); err != nil {
+			return err
+		}
+		if result := p.Check(options).Result; result != linearize.Linearizable {
+			f.doubt = fmt.Sprintf("the history is %s if %s: use --results %s if so, and otherwise --results %s",
+				result.Describe(), meaning, strictResults, looseResults)
+		}
+	}
 	return f.verdict.Err
+}
+
+// acceptVerdict reports whether f's verdict will be shown. It's called before the explanation, which can take a while.
+func (c *fileChecker) acceptVerdict(f *findings) bool {
+	if !f.isShortcut && f.verdict.Result == linearize.Violation {
+		cli.MarkFailed(c.ctx)
+	}
+	return !f.isShortcut || f.verdict.Result == linearize.Linearizable
 }
 
 // showOperation prepares operation i for display.

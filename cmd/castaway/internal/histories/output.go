@@ -22,6 +22,8 @@ type fileResult struct {
 	result linearize.Result
 	// summary is a sentence about the history that begins with its name.
 	summary string
+	// reportErr says why the HTML report couldn't be written.
+	reportErr error
 }
 
 // result returns the verdict on the whole history. It fails if it violates any guarantee, and passes only if it could
@@ -30,7 +32,7 @@ func (f *findings) result() linearize.Result {
 	switch {
 	case linearize.FirstViolated(f.explanation.Guarantees) != nil:
 		return linearize.Violation
-	case f.verdict.Result == linearize.Linearizable && (f.verdict.Completed == 0 || f.unconstrained != ""):
+	case f.verdict.Result == linearize.Linearizable && (f.verdict.Completed == 0 || f.doubt != ""):
 		return linearize.Undecided
 	}
 	return f.verdict.Result
@@ -50,7 +52,7 @@ func (f *findings) explain() linearize.Explanation {
 	case f.verdict.Completed == 0:
 		e.Reason = linearize.NothingToCheck
 	default:
-		e.Reason = f.unconstrained
+		e.Reason = f.doubt
 	}
 
 	for _, section := range [][]linearize.CoreOperation{e.Core, e.Timeouts, e.StaleReads} {
@@ -62,7 +64,11 @@ func (f *findings) explain() linearize.Explanation {
 }
 
 // reportVerdict prints f and sets c.verdict. It also writes the HTML report, if requested.
-func (c *fileChecker) reportVerdict(f *findings) error {
+func (c *fileChecker) reportVerdict(f *findings) {
+	if f.result() == linearize.Violation {
+		cli.MarkFailed(c.ctx)
+	}
+
 	e := f.explain()
 	claim := "is " + f.result().Describe()
 	if f.result() == linearize.Violation && f.verdict.Result != linearize.Violation {
@@ -74,7 +80,7 @@ func (c *fileChecker) reportVerdict(f *findings) error {
 		extent += ", by porcupine"
 	}
 	summary := fmt.Sprintf("%s %s (%s)", cli.DisplayName(c.name), claim, extent)
-	c.verdict = fileResult{c.name, f.result(), summary}
+	c.verdict = fileResult{name: c.name, result: f.result(), summary: summary}
 
 	c.progress.Clear()
 	if c.flags.json {
@@ -83,9 +89,8 @@ func (c *fileChecker) reportVerdict(f *findings) error {
 		c.printText(&e)
 	}
 	if c.flags.report != "" {
-		return cli.Failure(c.writeReport(f, e))
+		c.verdict.reportErr = cli.Failure(c.writeReport(f, e))
 	}
-	return nil
 }
 
 // printJSON writes e as one line of JSON.
@@ -193,6 +198,9 @@ func conclude(out *terminal.Printer, verdicts []fileResult, flags *checkFlags, o
 	}
 
 	switch {
+	case first.reportErr != nil:
+		_ = out.Conclude(status, text) // the error of the report takes its place
+		return first.reportErr
 	case flags.report != "":
 		return out.Conclude(status, text, terminal.Step{Purpose: "HTML report", Command: flags.report})
 	case status == nil:

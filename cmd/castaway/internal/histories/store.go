@@ -42,7 +42,7 @@ func (c *fileChecker) checkStore(f *findings) error {
 
 	if c.flags.checker == porcupineChecker {
 		c.checkWithPorcupine(f, newPorcupine(h), nil)
-	} else if f.verdict = check(h, options); f.verdict.Err == nil {
+	} else if f.verdict = check(h, options); f.verdict.Err == nil && c.acceptVerdict(f) {
 		f.explanation = kvcheck.Explain(h, f.verdict, options)
 	}
 	if f.verdict.Err != nil {

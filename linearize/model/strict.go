@@ -1,0 +1,46 @@
+package model
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+
+	"github.com/castaway-kv/castaway/linearize"
+	"github.com/castaway-kv/castaway/linearize/history"
+)
+
+// changedSet is the result of an add or a remove in the strict reading: whether it changed the set.
+type changedSet bool
+
+// mayMeanEmpty matches the errors of a dequeue or pop that might have found nothing, as opposed to not having run.
+// The last two stand for a missing message.
+var mayMeanEmpty = regexp.MustCompile(`(?i)empty|no.?such.?element|^(exhausted|not.?found|nil|failed|refused)$`)
+
+// ReadStrictly interprets the responses that might say more than whether an operation took effect: a boolean from a
+// set's add or remove, and a dequeue or pop that failed. It returns a copy of entries in which they do, and a clause
+// that states what they then mean. If there are no such responses, it returns entries and "".
+func (n Named) ReadStrictly(entries []history.Entry) (strict []history.Entry, meaning string) {
+	strict = entries
+	for i := range entries {
+		e := entries[i]
+		hasChanged, isBoolean := e.Result.(bool)
+		isFailedRemoval := (e.F == "dequeue" || e.F == "pop") && e.Outcome == linearize.Refused
+		isFirst := meaning == ""
+		switch {
+		case n.Name == "set" && e.F != "contains" && isBoolean && (e.HasResultField || e.Value != e.Result):
+			e.Result = changedSet(hasChanged)
+			meaning = "true from add or remove means that the set changed"
+		case isFailedRemoval && mayMeanEmpty.MatchString(fmt.Sprint(e.Err)):
+			e.Outcome, e.Value, e.Err = linearize.Completed, nil, nil
+			meaning = "a " + e.F + " that failed without another cause found the " + n.Name + " empty"
+		default:
+			continue
+		}
+
+		if isFirst {
+			strict = slices.Clone(entries)
+		}
+		strict[i] = e
+	}
+	return strict, meaning
+}
