@@ -22,16 +22,14 @@ func reserve(dir string, bytes int64) {
 	if inBrowser {
 		return
 	}
-	f, err := os.OpenFile(filepath.Join(dir, writtenBallast), os.O_CREATE|os.O_WRONLY|os.O_APPEND, fileMode)
-	if err != nil {
-		return
-	}
-	defer f.Close() //nolint:errcheck // the contents don't matter
 
-	if info, err := f.Stat(); err == nil && info.Size() < maxBallastBytes && bytes > 0 {
-		// The zeros are made by the host, because the module's memory never shrinks.
-		zeros := js.Global().Get("Uint8Array").New(min(bytes, maxBallastBytes-info.Size()))
-		_, _ = call(hostFS, "writeSync", int(f.Fd()), zeros)
+	path := filepath.Join(dir, writtenBallast)
+	if info, err := os.Stat(path); err == nil {
+		bytes = min(bytes, maxBallastBytes-info.Size())
+	}
+	if bytes > 0 {
+		zeros := js.Global().Get("Uint8Array").New(bytes) // in the host's memory, because the module's never shrinks
+		_, _ = call(hostFS, "appendFileSync", path, zeros, map[string]any{"mode": fileMode})
 	}
 }
 

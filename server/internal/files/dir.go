@@ -59,8 +59,8 @@ type Dir struct {
 	// looked for them.
 	needed        sync.Map
 	lastFullCheck time.Time
-	// hasBallast is Options.Ballast.
-	hasBallast bool
+	// wantsBallast is Options.Ballast. hasBallast follows it once Load has accepted the directory.
+	wantsBallast, hasBallast bool
 	// err is the first error of a write or a sync. It is permanent.
 	err error
 	// hook, if not nil, wraps each mutating file system operation, so that tests can inject failures.
@@ -86,7 +86,7 @@ func Open(path string) (*Dir, error) { return OpenWith(path, Options{}) }
 
 // OpenWith is like Open, with options.
 func OpenWith(path string, o Options) (*Dir, error) {
-	d := &Dir{path: filepath.Clean(path), hasBallast: o.Ballast, hook: o.Hook}
+	d := &Dir{path: filepath.Clean(path), wantsBallast: o.Ballast, hook: o.Hook}
 	if err := d.open(o.AllowUnlocked); err != nil {
 		if d.lock.Closer != nil {
 			_ = d.lock.Close() // return the first error
@@ -127,6 +127,7 @@ func (d *Dir) prepare() error {
 		return err
 	}
 
+	d.hasBallast = d.wantsBallast
 	d.growBallast(minFreeBesideBallast)
 	d.restrictAccess()
 	if err := d.syncParent(d.path); err != nil {

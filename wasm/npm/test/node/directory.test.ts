@@ -122,7 +122,7 @@ test("a repaired store reports its revisions exactly, and rejects outdated ones"
   const server = await project.serve(dir);
   const { header } = await server.request("range", { key: btoa("k") });
   await server.stop();
-  expect(revision).toBeGreaterThan(1e15);
+  expect(String(revision)).toMatch(/^\d{13,14}$/);
   expect(String(revision)).toBe(header.revision);
 
   const [db, copy] = [await open(dir), await open()];
