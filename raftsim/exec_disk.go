@@ -3,6 +3,7 @@ package raftsim
 import (
 	"slices"
 
+	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/disk"
 	"github.com/castaway-kv/castaway/raftsim/internal/storage"
@@ -133,7 +134,9 @@ func (w *World) execCorruptValue(a action.CorruptValue) (skipReason trace.Cause)
 		if comparesStores := w.config.CorruptCheckTime != 0 && w.config.Options.Forward; !comparesStores {
 			breaks = slices.Concat(breaks, []string{"Liveness"})
 		}
-		w.allowBeyondModel(h, "a value in its store was corrupted", breaks)
+		fault := raft.Name(h.id) + ": a value in its store was corrupted"
+		excuse := &Excuse{fault, w.now, w.record.LogicalTime(), breaks}
+		w.addCorruption(corruption{Excuse: excuse, member: h.id, key: a.Key})
 		w.safety.SetStoresMayDiffer(true)
 
 		// The snapshot makes the corruption survive a restart.

@@ -340,6 +340,7 @@ func (w *World) stepMember(h *host, input replica.Input) {
 			Kind: trace.SnapshotInstalled, Member: h.id, Term: s.Last.Term, Index: s.Last.Index, N: s.Size,
 		})
 		w.responses.excusePending()
+		w.inheritCorruptions(h.id)
 		w.reportViolation(w.safety.SnapshotInstalled(h.id, s.Last.Index))
 	}
 	w.checkDurable(h)
@@ -465,6 +466,7 @@ func (w *World) traceApplied(h *host, a *replica.AppliedEntry) {
 		N: a.Ticket, Request: a.Request, Response: a.Response, Err: a.Err, Caller: callerOrNil(a.Caller), First: first,
 	})
 
+	w.noteDivergence(h.id, a.Request)
 	if v := w.safety.Applied(h.id, a); v != nil {
 		// Prefer the more specific description that exists for a command of the user's state machine.
 		v.Detail = cmp.Or(w.describeResultMismatch(h, a), v.Detail)

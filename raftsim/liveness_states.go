@@ -15,6 +15,8 @@ import (
 type stateComparison struct {
 	// unmet describes the differences that keep the cluster from being settled.
 	unmet []string
+	// differing counts the entries of unmet that are about a different state.
+	differing int
 	// corrupted lists the members whose stores differ from the leader's in a way that only an operator can repair.
 	corrupted []raft.ID
 	// skipped lists the members that could not be compared.
@@ -60,8 +62,9 @@ func (w *World) compareWithLeader(id raft.ID, c *stateComparison) {
 		c.skipped = append(c.skipped, id)
 	case !w.hasSettledState(state, leaderState):
 		w.checkUserState(index, [2]raft.ID{id, leaderID}, [2]*machine.Machine{state, leaderState})
+		c.differing++
 		c.unmet = append(c.unmet, fmt.Sprintf("%s has a different state than %s", raft.Name(id), raft.Name(leaderID)))
-	case len(w.excuses) > 0 && !haveSameHistory(state, leaderState): // only a fault beyond the model can cause that
+	case len(w.Excuses()) > 0 && !haveSameHistory(state, leaderState): // only a fault beyond the model can cause that
 		c.corrupted = append(c.corrupted, id)
 	}
 

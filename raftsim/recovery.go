@@ -157,6 +157,7 @@ func (w *World) restoreBackup(b *backup, members raft.Configuration, bump kv.Rev
 
 	for _, id := range members.Voters {
 		w.replaceDisk(w.host(id), &name, file.String(), log)
+		w.inheritCorruptions(id)
 	}
 	w.createCluster(members, b.last.Index)
 	if bump > 0 { // the checkers can't account for the jump in revisions

@@ -44,6 +44,8 @@ type settleCheck struct {
 	exemption string
 	// unmet describes the requirements that have made the check fail.
 	unmet []string
+	// onlyStatesDiffer is set while the cluster meets all requirements except that its members have the same state.
+	onlyStatesDiffer bool
 	// overload says why the workloads may be too much for a correct cluster, or is "". isCongested is set if the reason
 	// is a link's queue.
 	overload    string
@@ -179,13 +181,15 @@ func (w *World) concludeSettle(waiting []string) bool {
 	if len(waiting) == 0 && isComparisonDue {
 		waiting = w.describeUnawareMembers()
 	}
+	s.onlyStatesDiffer = false
 	if len(waiting) == 0 && isComparisonDue {
 		comparison := w.compareStates()
+		s.onlyStatesDiffer = comparison.differing > 0 && comparison.differing == len(comparison.unmet)
 		if waiting = comparison.unmet; len(waiting) == 0 {
 			w.recordRequirementsMet(&comparison, isOver, isStable)
 			return mayEnd
 		}
-		if isOver && len(w.excuses) == 0 { // only a corrupted store needs further progress, to raise the alarm
+		if isOver && len(w.Excuses()) == 0 { // only a corrupted store needs further progress, to raise the alarm
 			w.failSettle(waiting, "")
 			return true
 		}

@@ -75,6 +75,7 @@ type World struct {
 	// lastStepped is the member whose replica ran last. A panic in the user's state machine is attributed to it.
 	lastStepped raft.ID
 	excuses     []Excuse
+	corruptions []corruption
 	skips       []Skip
 	// running is the action that is being executed. statements counts the entries of the schedule that have been due,
 	// including those that Driver.ForgetActions has removed.

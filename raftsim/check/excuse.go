@@ -10,6 +10,11 @@ import (
 // A checker doesn't say when a violation happened, so we check the history again up to the fault. If the property was
 // already violated by then, the fault is no excuse, and v reports that earlier violation.
 func (v *Verdict) findExcuses(w *raftsim.World, logicalTime int64, options linearize.Options) {
+	if e, view := w.WithoutCorruption(logicalTime); e != nil {
+		v.excuseAllBut(RunUntil(view, logicalTime, options), e)
+		return
+	}
+
 	earlier := map[int64]*Verdict{} // by the logical time of the fault
 	before := func(e *raftsim.Excuse) *Verdict {
 		if earlier[e.LogicalTime] == nil {
@@ -40,6 +45,24 @@ func (v *Verdict) findExcuses(w *raftsim.World, logicalTime int64, options linea
 	}
 }
 
+// excuseAllBut excuses v's violations with e, except that it takes over those of rest, the verdict without e's effects.
+func (v *Verdict) excuseAllBut(rest Verdict, e *raftsim.Excuse) {
+	v.Excuses = rest.Excuses
+	if rest.isNotLinearizable() {
+		adoptViolation(&v.Store, rest.Store)
+	} else if v.isNotLinearizable() {
+		v.setExcuse(Linearizability, e)
+	}
+
+	for i, p := range v.Guarantees {
+		if rest.Guarantees[i].Result == linearize.Violated {
+			v.Guarantees[i] = rest.Guarantees[i]
+		} else if p.Result == linearize.Violated {
+			v.setExcuse(string(p.Name), e)
+		}
+	}
+}
+
 // adoptViolation makes v explain the violation in a part of its history, if there is one. The counts stay the same.
 func adoptViolation(v *linearize.Verdict, part linearize.Verdict) {
 	if part.Result == linearize.Violation {
@@ -51,7 +74,8 @@ func adoptViolation(v *linearize.Verdict, part linearize.Verdict) {
 }
 
 // Add adds the result of another check of w, such as a workload's invariant or a test's own assertion. If p is
-// violated, logicalTime identifies the first client event that could have revealed the violation.
+// violated, logicalTime identifies the first client event that could have revealed the violation, or is 0 if no fault
+// can excuse it.
 func (v *Verdict) Add(w *raftsim.World, p linearize.Property, logicalTime int64) {
 	v.Guarantees = append(v.Guarantees, p)
 	if p.Result != linearize.Violated {
@@ -63,7 +87,13 @@ func (v *Verdict) Add(w *raftsim.World, p linearize.Property, logicalTime int64)
 	if Meaning(reliesOn) == "" { // we can't know what a user's property needs, except that the store is linearizable
 		reliesOn = Linearizability
 	}
-	v.setExcuse(string(p.Name), w.ExcuseFor(reliesOn, logicalTime))
+	e := w.ExcuseFor(reliesOn, logicalTime)
+	for _, i := range p.Operations {
+		if e == nil && logicalTime > 0 {
+			e = w.CorruptionOf(new(w.Record().Op(i)))
+		}
+	}
+	v.setExcuse(string(p.Name), e)
 }
 
 func (v *Verdict) setExcuse(property string, e *raftsim.Excuse) {

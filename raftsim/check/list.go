@@ -76,7 +76,9 @@ func (c Check) Conclusion() string {
 
 func (c Check) hasFailed() bool { return c.Result == linearize.Violated }
 
-func (c Check) preventsVerdict() bool { return c.Result == linearize.NotChecked && c.Need.isUnmet(1, 1) }
+func (c Check) preventsVerdict() bool {
+	return c.Result == linearize.NotChecked && c.Need.isUnmet(1, 1)
+}
 
 // List holds all checks of a run. Every output format renders the same list, so they can't disagree.
 type List []Check

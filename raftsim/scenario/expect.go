@@ -168,11 +168,7 @@ func (r *Result) usesKey(key string) bool {
 		return true
 	}
 
-	pattern := action.Pattern{Event: trace.OpInvoked.String(), On: key}
-	return slices.ContainsFunc(r.History, func(op linearize.Operation) bool {
-		e := trace.Event{Kind: trace.OpInvoked, Request: op.Request}
-		return e.Matches(&pattern)
-	})
+	return slices.ContainsFunc(r.History, func(op linearize.Operation) bool { return trace.TouchesKey(op.Request, key) })
 }
 
 // parseExpectGoals handles `expect goals`: the run must reach every `goal` of the scenario.

@@ -88,12 +88,12 @@ func concernsKey(e *Event, key string) bool {
 	if e.WatchResponse != nil {
 		return slices.ContainsFunc(e.WatchResponse.Events, func(x kv.Event) bool { return x.KV.Key == key })
 	}
-	return touchesKey(e.Request, key)
+	return TouchesKey(e.Request, key)
 }
 
-// touchesKey reports whether a request reads, compares or changes a key.
-func touchesKey(r kv.Request, key string) bool {
-	touch := func(r kv.Request) bool { return touchesKey(r, key) }
+// TouchesKey reports whether a request reads, compares or changes a key.
+func TouchesKey(r kv.Request, key string) bool {
+	touch := func(r kv.Request) bool { return TouchesKey(r, key) }
 	switch r := r.(type) {
 	case kv.PutRequest:
 		return r.Key == key
