@@ -18,6 +18,10 @@ var memberHeading = regexp.MustCompile(`(?i)^(server|member|node|replica)s?$`)
 // error, because the wrong choice would change the answers.
 func cutHeader(rows []row) (omitted Log, logs []row, err error) {
 	rows = removeDecoration(rows)
+	if err := checkFirstWords(rows); err != nil {
+		return "", nil, err
+	}
+
 	switch {
 	case startsWithHeader(rows):
 		omitted, err = parseHeader(rows[0])
@@ -26,6 +30,25 @@ func cutHeader(rows []row) (omitted Log, logs []row, err error) {
 		err = errors.New(`the first row could be a header or a log: begin it with "index:" or with "S1:"`)
 	}
 	return omitted, rows, cmp.Or(err, checkLabels(rows))
+}
+
+// checkFirstWords rejects a row that begins with a word instead of a label, a term, or a mark. Such a row would
+// otherwise be blamed for something else, such as the number of logs.
+func checkFirstWords(rows []row) error {
+	for _, r := range rows {
+		words := r.words()
+		if r.label != "" || len(words) == 0 || r.isAboveRule || memberHeading.MatchString(words[0]) {
+			continue
+		}
+
+		first := words[0]
+		if countTerms(first) == 0 && !strings.HasPrefix(first, leaderMark) && first != emptyMark && first != hiddenMark {
+			return fmt.Errorf(`the row %.40q begins with %.20q, which isn't a term or a label: `+
+				`remove the row, or begin it with "index:" for a header or a name such as "S1:" for a log`,
+				strings.Join(words, " "), first)
+		}
+	}
+	return nil
 }
 
 // checkLabels rejects a column of numbers that might be labels, and a row like "commit: 2" among those of S1, S2, ….
@@ -99,7 +122,7 @@ func mightHaveMemberNumbers(rows []row) bool {
 // the first one. Those have term 1, so the header "3 4 5" gives the log "1 1".
 func parseHeader(header row) (omitted Log, err error) {
 	words := header.words()
-	if len(words) > 0 && memberHeading.MatchString(words[0]) {
+	for len(words) > 0 && countTerms(words[0]) == 0 { // the heading of the labels
 		words = words[1:]
 	}
 	first := 0

@@ -1,6 +1,7 @@
 package logtable
 
 import (
+	"cmp"
 	"errors"
 	"regexp"
 	"slices"
@@ -19,6 +20,8 @@ var (
 	indexLabel = regexp.MustCompile(`(?i)^(log )?(index(es)?|indices|idx|positions?|slots?)\b:?`)
 	// markdownRule matches the line below the header of a Markdown table.
 	markdownRule = regexp.MustCompile(`^[\s|:]*--[\s:+-]*\|[\s|:+-]*$`)
+	// codeFence matches the line above or below a block of code in Markdown.
+	codeFence = regexp.MustCompile("^\\s*(```|~~~)[`~]*\\s*\\pL*\\s*$")
 	// gap matches a blank between two terms within a cell.
 	gap = regexp.MustCompile(`\d( *\t *\t\s*|\s*,\s*,[\s,]*|[\s,]+_[\s,_]+)\d`)
 )
@@ -38,6 +41,7 @@ type row struct {
 func splitRows(text string) (rows []row, err error) {
 	text = strings.ReplaceAll(text, `"`, " ") // some spreadsheets quote every cell
 	lines := strings.FieldsFunc(text, func(r rune) bool { return strings.ContainsRune("\n\r\v\u2028", r) })
+	lines = slices.DeleteFunc(lines, codeFence.MatchString)
 	separator := findSeparator(lines)
 	lines = slices.DeleteFunc(lines, func(line string) bool {
 		return isBlank(line) && (separator != "\t" || !strings.Contains(line, "\t"))
@@ -59,7 +63,8 @@ func splitRows(text string) (rows []row, err error) {
 
 	cutLabels(rows)
 	if (separator == "|" || separator == ";") && slices.ContainsFunc(rows, row.hasSeveralLogs) {
-		return nil, errors.New("a line seems to have several logs: put each log on its own line, or all on one line")
+		return nil, cmp.Or(checkFirstWords(rows),
+			errors.New("a line seems to have several logs: put each log on its own line, or all on one line"))
 	}
 	return rows, nil
 }

@@ -100,19 +100,20 @@ func Parse(text string) (Table, error) {
 	if err != nil {
 		return Table{}, err
 	}
-	if len(rows) < MinMembers {
-		return Table{}, fmt.Errorf(`a table has at least %d logs, as in "1 2 | 1 2 | 1 3": `+
-			"add %s for each log that is not shown", MinMembers, hiddenMark)
-	}
-	if len(rows) > MaxMembers {
-		return Table{}, fmt.Errorf("a table has at most %d logs, but this one has %d", MaxMembers, len(rows))
-	}
 
 	t := Table{Leader: Nobody}
 	for m, row := range rows {
 		if err := t.addRow(row, omitted); err != nil {
 			return Table{}, fmt.Errorf("%s: %w", Name(m), err)
 		}
+	}
+
+	if len(rows) < MinMembers {
+		return Table{}, fmt.Errorf(`a table has at least %d logs, as in "1 2 | 1 2 | 1 3": `+
+			"add %s for each log that is not shown", MinMembers, hiddenMark)
+	}
+	if len(rows) > MaxMembers {
+		return Table{}, fmt.Errorf("a table has at most %d logs, but this one has %d", MaxMembers, len(rows))
 	}
 	if last := lastTermOf(t.Logs); t.Leader != Nobody && last > t.Term {
 		return Table{}, fmt.Errorf("%s: only the latest leader can be marked, but the table has entries of term %d",

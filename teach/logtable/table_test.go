@@ -19,6 +19,9 @@ func TestParse(t *testing.T) {
 		"server 1: [1, 2]\nB: [1]\n(c)\t1\t3\t": "1 2 | 1 | 1 3",
 
 		// Spreadsheets and Markdown.
+		"```csv\nmember,1,2\nS1,1,2\nS2,1\nS3,1\n```\n":            "1 2 | 1 | 1",
+		"~~~\n1 2 | 1 | 1\n~~~":                                    "1 2 | 1 | 1",
+		"|Knoten|2|3|\n|--|--|--|\n|S1|1|2|\n|S2|1|\n|S3|1|":       "1 1 2 | 1 1 | 1 1",
 		"1;2\n1;2\n1;3\n":                                          "1 2 | 1 2 | 1 3",
 		"1,2,4\r1,2,\r1,,\r":                                       "1 2 4 | 1 2 | 1",
 		",,\n,S1,1,2,,@4\n,,\n,S2,1\n,S3,-\n,,":                    "1 2 @4 | 1 | -",
@@ -50,7 +53,7 @@ func TestParseErrors(t *testing.T) {
 		"1 | 1 | 1 |":                         "S4: the row has no terms",
 		"1 | 0 | 1":                           `S2: entry 1: expected a term from 1 to 99, found "0"`,
 		"1 | 1 | 1 100":                       `S3: entry 2: expected a term from 1 to 99, found "100"`,
-		"1 | +1 | 1":                          `found "+1"`,
+		"1 | +1 | 1":                          `begins with "+1"`,
 		"1 x | 1 | 1":                         `found "x"`,
 		"1 - 2 | 1 | 1":                       `found "-"`,
 		"1 @2 2 | 1 | 1":                      `found "@2"`,
@@ -66,6 +69,16 @@ func TestParseErrors(t *testing.T) {
 		"1 @2 | 1 3 | 1":                      "S1: only the latest leader can be marked, but the table has entries of term 3",
 		strings.Repeat("1 ", 21) + "| 1 | 1":  "at most 20 entries, but this one has 21",
 		strings.Repeat("1 ", 1<<20) + "| 1|1": "too long",
+
+		// The error names the row that is at fault.
+		"Knoten,1,2\nS1,1,2\nS2,1\nS3,1":                   `"Knoten 1 2" begins with "Knoten"`,
+		"1\n1\n1\n1\n1\n1\n1\nWho can win?":                `begins with "Who"`,
+		"Exercise 3\nindex 1 2\nS1 1 2\nS2 1\nS3 1":        `begins with "Exercise"`,
+		"The logs\n1 2 | 1 2 | 1 3":                        `begins with "The"`,
+		"+--+\n|1|\n+--+\n|1|\n+--+\n|1|\n+--+\n|1|\n+--+": `begins with "+--+"`,
+		"N1,1\nN2,1\nN3,1":                                 `begins with "N1"`,
+		"`1 | 1 | 1`":                                      "begins with \"`1\"",
+		"1\n1\n1\n1\n1\n1\n1\n2 marks":                     `found "marks"`,
 
 		// Each of these could be mistaken for another table.
 		"Server,,2\nS1,1,2\nS2,1\nS3,1":       "the header has an empty cell",
