@@ -65,21 +65,28 @@ func (g runGroup) String() string {
 func (r *results) printChecks(out *terminal.Printer) {
 	out.Break()
 	r.printOrdinaryPasses(out)
-	for _, g := range r.groupRuns(func(run experiment.Run) string { return run.Expected }) {
-		out.Check(linearize.Holds, g.String())
-	}
-
 	if slices.ContainsFunc(r.all, func(v *series) bool { return v.Scenario.Config().Benign }) {
 		out.Check(linearize.NotChecked, `with the statement "benign", every seed gives the same run`)
 	}
+
+	var checks check.List
+	for _, g := range r.groupRuns(func(run experiment.Run) string { return run.Expected }) {
+		checks = append(checks, check.Check{Result: linearize.Holds, Text: g.String()})
+	}
 	for _, v := range r.all {
 		for _, line := range experiment.FindGaps(v.Name, v.runs).Lines {
-			out.Check(linearize.NotChecked, terminal.ShortenValues(line))
+			checks = append(checks, check.Check{Result: linearize.NotChecked, Text: terminal.ShortenValues(line)})
 		}
 	}
-
 	for _, g := range r.failures() {
-		out.Check(linearize.Violated, g.String())
+		checks = append(checks, check.Check{Result: linearize.Violated, Text: g.String()})
+	}
+
+	if !r.showsAll {
+		checks = abridgeChecks(checks)
+	}
+	for _, c := range checks {
+		out.Check(c.Result, c.Text)
 	}
 }
 

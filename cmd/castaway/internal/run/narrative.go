@@ -21,7 +21,7 @@ import (
 // A run can have thousands of events, of which a reader needs a few. The narrative of a run consists of its milestones,
 // which are always shown: faults, captions, hand-written requests, and the operations that a violation names. Every
 // other line belongs to a topic. Between two milestones, only the first lines of each topic are shown, and the others
-// are counted. All sentences are those of package trace.
+// are counted. If that leaves too many lines, the middle is left out. All sentences are those of package trace.
 
 // topic is a group of similar lines that are folded together.
 type topic int
@@ -286,7 +286,7 @@ func (n *narrative) print(out *terminal.Printer, r *scenario.Result) {
 		}
 	}
 
-	lines := fold(n.lines)
+	lines := abridge(fold(n.lines))
 	formatTime := timeFormat(lines)
 	for _, line := range lines {
 		if line.topic == summary {
@@ -374,6 +374,34 @@ func fold(lines []narrativeLine) (folded []narrativeLine) {
 	}
 	endStretch()
 	return folded
+}
+
+// abridge keeps the beginning and the end of a long narrative, and between them the first lines about a violation.
+func abridge(lines []narrativeLine) []narrativeLine {
+	const maxLines, atEachEnd, maxBetween = 130, 30, 20
+	if len(lines) <= maxLines {
+		return lines
+	}
+
+	kept := slices.Clone(lines[:atEachEnd])
+	skipped := 0
+	endStretch := func() {
+		if skipped > 0 {
+			text := "… " + english.Count(skipped, "more line") + " (-v prints everything)"
+			kept = append(kept, narrativeLine{text: terminal.Span{Text: text, Style: terminal.Routine}, topic: summary})
+		}
+		skipped = 0
+	}
+	for _, line := range lines[atEachEnd : len(lines)-atEachEnd] {
+		if line.text.Style != terminal.Bad || len(kept) >= atEachEnd+maxBetween {
+			skipped++
+			continue
+		}
+		endStretch()
+		kept = append(kept, line)
+	}
+	endStretch()
+	return append(kept, lines[len(lines)-atEachEnd:]...)
 }
 
 // isLastOfTopic reports whether the first of lines is the last of its topic before the next milestone. The last change

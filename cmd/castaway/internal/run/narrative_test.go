@@ -44,6 +44,27 @@ func TestOutput(t *testing.T) {
 	}
 }
 
+// However long a run is, its output is short and includes the operations of a violation.
+func TestOutputOfLongRun(t *testing.T) {
+	const start = "castaway 1\nbug local-leader-read\nrules paper noop\ntiming election 100s heartbeat 50ms\n" +
+		"client A B manual\nat 1ms timeout S1\nat 25ms client A@S1 put x old\n"
+	const staleRead = "at 2s isolate S1\nat 2.1s timeout S2\nat 2.2s client A@S2 put x new\nat 2.3s client B@S1 get x\n"
+	text := start + strings.Repeat("at 1s transfer S1\n", 500) + staleRead + strings.Repeat("at 3s heal\n", 500) +
+		"run 4s\n"
+	for n := range 500 {
+		text += fmt.Sprintf("expect count member-crashed %d\nexpect count member-crashed 0..%d\n", n, n+1)
+	}
+
+	_, output := commandRunner(t, "run", "-")([]byte(text))
+	if strings.Count(output, "\n") > 150 || !strings.Contains(output, "get x → x=old") {
+		t.Error(output)
+	}
+	_, output = commandRunner(t, "run", "--seeds", "2", "-")([]byte(start + strings.Repeat("at 1s transfer S1\n", 500) + "run 2s"))
+	if strings.Count(output, "\n") > 60 || !strings.Contains(output, "481 more") {
+		t.Error(output)
+	}
+}
+
 func withoutExpectations(text string) string {
 	return regexp.MustCompile(`(?m)^expect .*\n`).ReplaceAllString(text, "")
 }

@@ -5,7 +5,9 @@ import (
 	"math"
 
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/terminal"
+	"github.com/castaway-kv/castaway/internal/english"
 	"github.com/castaway-kv/castaway/internal/text/escape"
+	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raftsim/check"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 	"github.com/castaway-kv/castaway/raftsim/trace"
@@ -28,7 +30,32 @@ func (p *narrativePrinter) event(e *trace.Event) { p.narrative.add(e) }
 // end implements printer.
 func (p *narrativePrinter) end(o *outcome) error {
 	p.narrative.print(p.out, o.Result)
-	return printChecks(p.out, o, o.Checks().Notable())
+	return printChecks(p.out, o, abridgeChecks(o.Checks().Notable()))
+}
+
+// abridgeChecks keeps the first few checks of each kind and result, and counts the others.
+func abridgeChecks(checks check.List) (kept check.List) {
+	const maxSimilar = 20
+	type group struct {
+		kind   check.Kind
+		result linearize.PropertyResult
+	}
+	total, seen := map[group]int{}, map[group]int{}
+	for _, c := range checks {
+		total[group{c.Kind, c.Result}]++
+	}
+
+	for _, c := range checks {
+		g := group{c.Kind, c.Result}
+		seen[g]++
+		if seen[g] == maxSimilar && total[g] > maxSimilar {
+			c.Text = fmt.Sprintf("… %s more like these (-v prints all)", english.Number(total[g]-maxSimilar+1))
+		}
+		if seen[g] <= maxSimilar {
+			kept = append(kept, c)
+		}
+	}
+	return kept
 }
 
 // verbosePrinter prints each event that has a sentence while the run goes on, and then the checks.
