@@ -64,7 +64,12 @@ func comparesValue(r kv.Request, key string) bool {
 
 // affectsOp reports whether c can explain a wrong response to op.
 func (c *corruption) affectsOp(op *record.Op) bool {
-	return op.Member == c.member && op.Return > c.since && op.Outcome != linearize.Unknown &&
+	mightRespond := op.Member == c.member
+	switch op.Request.(type) {
+	case kv.LeaseKeepAliveRequest, kv.LeaseTimeToLiveRequest: // a follower passes on the leader's response
+		mightRespond = true
+	}
+	return mightRespond && op.Return > c.since && op.Outcome != linearize.Unknown &&
 		(c.hasDiverged || trace.TouchesKey(op.Request, c.key))
 }
 
