@@ -105,7 +105,7 @@ func TestClientExamples(t *testing.T) {
 			if exec.CommandContext(t.Context(), python, "-c", "import etcd3, pytest").Run() == nil {
 				pytest := python + " -B -m pytest -p no:cacheprovider "
 				run(t, "python", pytest+"test_lost_response.py", "1 passed, 1 xfailed")
-				run(t, "python", pytest+"../../../cmd/castaway/testdata/test_conftest.py", "3 passed")
+				run(t, "python", pytest+"../../../cmd/castaway/testdata/test_conftest.py", "4 passed")
 				return
 			}
 		}

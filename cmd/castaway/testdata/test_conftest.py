@@ -1,6 +1,6 @@
 """Tests that examples/clients/python/conftest.py resumes the random faults. The order of the tests matters."""
 
-from conftest import castaway, control, etcd, has_random_faults, resume_faults
+from conftest import castaway, control, etcd, has_random_faults, resume_faults, without_faults
 from seats import book
 
 
@@ -15,4 +15,10 @@ def test_with_chosen_fault(castaway):
 
 
 def test_afterwards():
+    assert has_random_faults()
+
+
+def test_suspended(without_faults):
+    with without_faults():
+        assert not has_random_faults()
     assert has_random_faults()

@@ -1,3 +1,4 @@
+import contextlib
 import json
 import os
 import urllib.parse
@@ -44,6 +45,21 @@ def resume_faults():
     yield
     if had_random_faults and not has_random_faults():
         control("/command", b"start-faults")
+
+
+@pytest.fixture
+def without_faults():
+    """A context manager that suspends the temporary faults, so that the program can recover."""
+
+    @contextlib.contextmanager
+    def suspend():
+        control("/command", b"suspend-faults")
+        try:
+            yield
+        finally:
+            control("/command", b"resume-faults")
+
+    return suspend
 
 
 @pytest.fixture

@@ -26,17 +26,19 @@ func NewEventuallyCommand() *cobra.Command {
 from a test script running under castaway cluster.
 
 It ends the random faults, except for a permanent one (such as a member that
-stays isolated), and then retries the command CHECK until it succeeds. Each
-attempt can take up to ten seconds. If CHECK is still failing when --within runs
-out, this command fails.`,
+stays isolated), and retries the command CHECK until it succeeds. Each attempt
+can take up to ten seconds, and the check fails when --within runs out. The
+random faults then start again for your later tests, so CHECK should wait for
+everything that needs a healthy cluster.`,
 		Example: `  # Wait until your service reports that it is healthy again.
   castaway eventually --within 30s -- curl -f http://127.0.0.1:8008/health`,
 		Args: cobra.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, check []string) error {
-			if err := endTransientFaults(cmd.Context()); err != nil {
+			if err := sendCommand(cmd.Context(), "suspend-faults"); err != nil {
 				return err
 			}
-			return cli.Failure(repeatCheck(cmd.Context(), check, limit))
+			err := repeatCheck(cmd.Context(), check, limit)
+			return cli.Failure(errors.Join(err, sendCommand(cmd.Context(), "resume-faults")))
 		},
 		DisableFlagsInUseLine: true,
 	}
@@ -44,11 +46,10 @@ out, this command fails.`,
 	return cmd
 }
 
-// endTransientFaults sends that command to the control API that the environment names.
-func endTransientFaults(ctx context.Context) error {
+// sendCommand sends a command to the control API that the environment names.
+func sendCommand(ctx context.Context, command string) error {
 	url := os.Getenv("CASTAWAY_URL") + "/command"
-	command := strings.NewReader("end-transient-faults")
-	request, err := http.NewRequestWithContext(ctx, http.MethodPost, url, command)
+	request, err := http.NewRequestWithContext(ctx, http.MethodPost, url, strings.NewReader(command))
 	if err != nil {
 		return fmt.Errorf("CASTAWAY_URL: %w", err)
 	}

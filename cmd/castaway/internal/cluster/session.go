@@ -45,8 +45,12 @@ type session struct {
 	// commands serializes the commands of the console and the control API, and guards the fields below. It is a channel
 	// because its holder waits for simulated time, which a blocked mutex would stop in a synctest bubble.
 	commands chan struct{}
-	// rounds counts the commands start-faults.
+	// rounds counts how often the random faults have started again.
 	rounds int
+	// suspensions counts the commands suspend-faults that still lack their resume-faults, and shouldResume is set if
+	// one of them has ended the random faults.
+	suspensions  int
+	shouldResume bool
 	// invalid is the error of the first invalid command, or nil.
 	invalid error
 	ended   bool
@@ -107,7 +111,7 @@ func (s *session) followFile(schedule []action.Scheduled) {
 		isDue := func(w *raftsim.World) bool { return w.Now() >= a.At }
 		if endsFaults(a.Action) && s.cluster.Await(context.Background(), isDue) == nil {
 			unlock := s.lock()
-			s.cluster.StopFaults()
+			s.stopFaults()
 			unlock()
 		}
 	}
@@ -191,11 +195,22 @@ func (s *session) execute(command string) (output string, err error) {
 	case "status":
 		return s.status().String(), nil
 	case "start-faults":
-		s.rounds++
-		s.cluster.StartFaults(s.rounds)
+		s.restartFaults()
 		return fmt.Sprintf("random faults start, with seed %d", s.trial.seed), nil
 	case "end-transient-faults":
+		s.shouldResume = false
 		s.cluster.EndTransientFaults()
+		return "", nil
+	case "suspend-faults":
+		s.suspensions++
+		s.shouldResume = s.shouldResume || s.cluster.IsInjecting()
+		s.cluster.EndTransientFaults()
+		return "", nil
+	case "resume-faults":
+		s.suspensions = max(0, s.suspensions-1)
+		if s.suspensions == 0 && s.shouldResume {
+			s.restartFaults()
+		}
 		return "", nil
 	case "quit", "exit":
 		if len(s.command) > 0 {
@@ -214,6 +229,19 @@ func (s *session) execute(command string) (output string, err error) {
 	return "", nil
 }
 
+// restartFaults begins another round of random faults.
+func (s *session) restartFaults() {
+	s.shouldResume = false
+	s.rounds++
+	s.cluster.StartFaults(s.rounds)
+}
+
+// stopFaults ends the random faults until the command start-faults.
+func (s *session) stopFaults() {
+	s.shouldResume = false
+	s.cluster.StopFaults()
+}
+
 // act executes a command of simserver.Cluster.Exec.
 func (s *session) act(command string) error {
 	a, _ := s.cluster.ParseAction(command) // nil if it is invalid, or not an action of the scenario language
@@ -222,7 +250,7 @@ func (s *session) act(command string) error {
 	}
 
 	if endsFaults(a) {
-		s.cluster.StopFaults()
+		s.stopFaults()
 	}
 	return s.cluster.Choose(command)
 }
@@ -274,5 +302,6 @@ const commandHelp = `  isolate leader, partition S1 | S2       partition the net
   expire-tokens, expire-tokens S2         make all members, or some, reject existing auth tokens
   start-faults                            start random faults
   end-transient-faults                    end the random faults, except for one that never heals
+  suspend-faults, resume-faults           do the same, but then start them again if they were on
   end-faults                              end all faults and stop injecting random ones
   status, quit`

@@ -296,6 +296,34 @@ func TestEndFaultsStopsRandomFaults(t *testing.T) {
 	}
 }
 
+// castaway eventually leaves the random faults as it found them, unless another check or command needs them off.
+func TestResumeFaults(t *testing.T) {
+	for _, test := range []struct {
+		args, commands string
+		resumes        bool
+	}{
+		{"--seed 1", "suspend-faults resume-faults", true},
+		{"--seed 1", "suspend-faults suspend-faults resume-faults", false},
+		{"--seed 1", "suspend-faults suspend-faults resume-faults resume-faults", true},
+		{"--seed 1", "end-faults suspend-faults resume-faults", false},
+		{"--seed 1", "suspend-faults end-faults resume-faults", false},
+		{"", "suspend-faults resume-faults", false},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			s := startSession(t, test.args, "")
+			putFor(t.Context(), s, 5)
+			for command := range strings.FieldsSeq(test.commands) {
+				mustExecute(t, s, command)
+			}
+			before := len(s.cluster.Faults())
+			putFor(t.Context(), s, 20)
+			if after := len(s.cluster.Faults()); (after > before) != test.resumes {
+				t.Errorf("%+v: %d faults before, %d after", test, before, after)
+			}
+		})
+	}
+}
+
 // A fault that follows end-faults is not undone by the random faults that were still winding down.
 func TestFaultAfterEndFaults(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
