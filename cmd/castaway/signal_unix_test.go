@@ -81,6 +81,34 @@ func TestSignals(t *testing.T) {
 	}
 }
 
+// Neither a signal nor a closed pipe changes the status of a command that has found a failure.
+func TestStatusAfterFailure(t *testing.T) {
+	const failing = "castaway 1\nrun 1s\nexpect verdict violation\n"
+	t.Run("signal", func(t *testing.T) {
+		c := newCastawayCmd(t, "run - --report input") // opening the FIFO blocks
+		c.Stdin = strings.NewReader(failing)
+		if _, err := io.CopyN(io.Discard, startWithOutput(t, c), 1); err != nil {
+			t.Fatal(err)
+		}
+		sendSignal(t, c, syscall.SIGINT)
+		if status := waitForStatus(t, c); status != 1 {
+			t.Errorf("status %d, want 1", status)
+		}
+	})
+
+	t.Run("closed pipe", func(t *testing.T) {
+		c := newCastawayCmd(t, "run input")
+		c.Stderr = nil
+		stdout := startWithOutput(t, c)
+		if err := errors.Join(stdout.(io.Closer).Close(), writeInput(t, c, failing).Close()); err != nil {
+			t.Fatal(err)
+		}
+		if status := waitForStatus(t, c); status != 1 {
+			t.Errorf("status %d, want 1", status)
+		}
+	})
+}
+
 // A second signal ends a command whose graceful shutdown is blocked on a full output pipe.
 func TestSecondSignal(t *testing.T) {
 	c := newCastawayCmd(t, "fuzz --jobs 1 --save-every 1ms --out campaign")

@@ -168,7 +168,8 @@ func (r *Result) usesKey(key string) bool {
 		return true
 	}
 
-	return slices.ContainsFunc(r.History, func(op linearize.Operation) bool { return trace.TouchesKey(op.Request, key) })
+	isOnKey := func(op linearize.Operation) bool { return trace.TouchesKey(op.Request, key) }
+	return slices.ContainsFunc(r.History, isOnKey)
 }
 
 // parseExpectGoals handles `expect goals`: the run must reach every `goal` of the scenario.

@@ -42,7 +42,8 @@ func checkFirstWords(rows []row) error {
 		}
 
 		first := words[0]
-		if countTerms(first) == 0 && !strings.HasPrefix(first, leaderMark) && first != emptyMark && first != hiddenMark {
+		isMark := first == emptyMark || first == hiddenMark || strings.HasPrefix(first, leaderMark)
+		if !isMark && countTerms(first) == 0 {
 			return fmt.Errorf(`the row %.40q begins with %.20q, which isn't a term or a label: `+
 				`remove the row, or begin it with "index:" for a header or a name such as "S1:" for a log`,
 				strings.Join(words, " "), first)

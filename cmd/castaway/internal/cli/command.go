@@ -19,6 +19,7 @@ import (
 func Main(root *cobra.Command) {
 	ctx, cancel := context.WithCancelCause(context.Background())
 	ctx, found := trackFailure(ctx)
+	found.brokenPipes = make(chan os.Signal, 1)
 	out := &Output{dst: os.Stdout}
 	// After a panic in another goroutine, the runtime would otherwise exit with 2, which blames the user's input.
 	debug.SetTraceback("crash")

@@ -4,7 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
+	"os/signal"
 	"sync/atomic"
+	"syscall"
 )
 
 // Exit statuses of all commands. StatusHelp describes them.
@@ -74,11 +77,17 @@ func StatusOf(err error) int {
 // still printed. Call it from any goroutine as soon as a check has failed, before printing or saving anything.
 func MarkFailed(ctx context.Context) {
 	_, found := trackFailure(ctx)
-	found.Store(true)
+	if !found.Swap(true) && found.brokenPipes != nil {
+		signal.Notify(found.brokenPipes, syscall.SIGPIPE) // writing to a closed pipe then returns an error
+	}
 }
 
 // failureMark is set by MarkFailed.
-type failureMark struct{ atomic.Bool }
+type failureMark struct {
+	atomic.Bool
+	// brokenPipes is nil unless the command owns the process. Nobody reads from it.
+	brokenPipes chan os.Signal
+}
 
 type failureKey struct{}
 

@@ -353,7 +353,7 @@ func (o *options) run(cmd *cobra.Command) error {
 	} else {
 		status, err = newSuite(o, cmd.OutOrStdout(), cmd.ErrOrStderr()).run(cmd.Context())
 	}
-	if err != nil {
+	if err != nil && status != cli.StatusBug {
 		return cli.Failure(err)
 	}
 	return status

@@ -113,7 +113,9 @@ func (s *suite) finish(cause error) (cli.ExitStatus, error) {
 	}
 
 	switch {
-	case status == cli.StatusFailed || status == cli.StatusBug:
+	case status == cli.StatusBug:
+	case slices.ContainsFunc(s.Results(), func(r *result) bool { return r.Verdict == seedtest.Failed }):
+		status = cli.StatusFailed
 	case err != nil:
 		status = cli.StatusEnvironment
 	case isInterrupted:

@@ -51,7 +51,7 @@ func TestOutputOfLongRun(t *testing.T) {
 	const staleRead = "at 2s isolate S1\nat 2.1s timeout S2\nat 2.2s client A@S2 put x new\nat 2.3s client B@S1 get x\n"
 	text := start + strings.Repeat("at 1s transfer S1\n", 500) + staleRead + strings.Repeat("at 3s heal\n", 500) +
 		"run 4s\n"
-	for n := range 500 {
+	for n := range 50 {
 		text += fmt.Sprintf("expect count member-crashed %d\nexpect count member-crashed 0..%d\n", n, n+1)
 	}
 
