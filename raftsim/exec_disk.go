@@ -134,8 +134,9 @@ func (w *World) execCorruptValue(a action.CorruptValue) (skipReason trace.Cause)
 		if comparesStores := w.config.CorruptCheckTime != 0 && w.config.Options.Forward; !comparesStores {
 			breaks = slices.Concat(breaks, []string{"Liveness"})
 		}
-		fault := raft.Name(h.id) + ": a value in its store was corrupted"
-		excuse := &Excuse{fault, w.now, w.record.LogicalTime(), breaks}
+		const fault = "a value in its store was corrupted"
+		w.allowBeyondModel(h, fault, nil) // it excuses only its own effects
+		excuse := &Excuse{raft.Name(h.id) + ": " + fault, w.now, w.record.LogicalTime(), breaks}
 		w.addCorruption(corruption{Excuse: excuse, member: h.id, key: a.Key})
 		w.safety.SetStoresMayDiffer(true)
 

@@ -94,7 +94,7 @@ func runWithoutMonitor(text string) (result string) {
 			return e.Text + ": " + e.Found
 		}
 	}
-	if !r.OK() {
+	if !r.OK() && r.Checks().Deciding().Skip == nil { // many fixes are about skipping an action
 		return "unexpected verdict: " + r.VerdictName()
 	}
 	return passed
