@@ -160,3 +160,11 @@ func FuzzEtcdReport(f *testing.F) {
 		`{"Input":{"Range":{"Start":"a"}},"Call":1,"Output":{"Range":{"KVs":[{"Key":"a"}]}},"Return":2}`,
 		`{"Input":{"LeaseGrant":{"LeaseID":3}},"Output":{"LeaseGrant":{}}}`, `{"Input":{"Compact":{}},"Output":{"Error":"x"}}`)
 }
+
+// Tools such as jq can sort the fields.
+func TestReportWithSortedFields(t *testing.T) {
+	const text = `{"Call":1,"ClientId":1,"Input":{"Range":{"Start":"k"}},"Output":{"Range":{},"Revision":1},"Return":2}`
+	if _, f, err := readAll(text, history.Options{}); err != nil || f.Format != history.EtcdReport {
+		t.Errorf("%v, %v", f.Format, err)
+	}
+}

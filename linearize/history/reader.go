@@ -178,9 +178,11 @@ func detectFormat(head []byte) (Format, error) {
 		}
 	}
 
-	// first is 0 if there is nothing more to read. JSON keys are quoted, unlike EDN's keywords.
+	// first is 0 if there is nothing more to read. JSON keys are quoted, unlike EDN's keywords, and only etcd's are
+	// capitalized.
+	isCapitalized := len(rest) > 1 && rest[0] == '"' && rest[1] >= 'A' && rest[1] <= 'Z'
 	switch {
-	case first == '{' && bytes.HasPrefix(rest, []byte(`"ClientId"`)):
+	case first == '{' && isCapitalized && bytes.Contains(rest, []byte(`"ClientId"`)):
 		return EtcdReport, nil
 	case first == '{' && bytes.HasPrefix(rest, []byte(`"Request"`)):
 		return Detect, errorAt(1, "watch.json from etcd's robustness tests has no operations: "+
