@@ -41,7 +41,7 @@ func (g *grader) evaluate(ctx context.Context, s submission, dir string) (outcom
 	}
 
 	constructor, _ := g.entryPoints()
-	raft, err := findRaft(root, g.pkg, constructor)
+	raft, err := g.findRaft(root, constructor)
 	if err != nil {
 		return untestable("There is nothing to test: "+err.Error()+".", ""), nil
 	}
@@ -56,11 +56,12 @@ func (g *grader) evaluate(ctx context.Context, s submission, dir string) (outcom
 		if err := copyAsModule(src, root); err != nil {
 			return untestable("The files can't be copied: "+err.Error()+".", ""), nil
 		}
-		raft.module = root
+		raft.root, raft.module = root, root
 		raft.dir = root + strings.TrimPrefix(raft.dir, src)
 	}
 
-	program, output, err := g.build(ctx, raft, dir)
+	w := workspace{g.sandbox, raft, dir, filepath.Join(dir, "output")}
+	program, output, err := g.build(ctx, w)
 	switch {
 	case ctx.Err() != nil:
 		return g.timeoutOutcome(), nil
@@ -69,7 +70,7 @@ func (g *grader) evaluate(ctx context.Context, s submission, dir string) (outcom
 	case program == "":
 		text := strings.ReplaceAll(string(output), root+string(filepath.Separator), "")
 		// Without a go.mod, the Go version and the import paths are our guesses, and may be what the compiler rejects.
-		if !hasModule || !hasCompileError(ctx, raft, dir) {
+		if !hasModule || !hasCompileError(ctx, w) {
 			return untestable(firstError(text), text), nil
 		}
 		return fallbackOutcome(row{Result: resultFailed, Sentence: firstError(text)}, []byte(text)), nil
@@ -85,14 +86,11 @@ func (g *grader) runTest(ctx context.Context, program, dir string) (outcome, err
 	}
 	result := filepath.Join(dir, "result.json")
 	page := filepath.Join(dir, "page.html")
-	cmd := limitedCommand(ctx, program, "-test.failfast", "-castaway.part="+g.part.String(),
-		"-castaway.json="+result, "-castaway.report="+page, fmt.Sprintf("-castaway.seeds=%d", g.seeds))
-	cmd.Dir = temp
 	// Every submission gets one CPU, for fairness. The rest of the environment is withheld: it may contain secrets.
-	cmd.Env = []string{
-		"GOMAXPROCS=1", "PATH=" + os.Getenv("PATH"),
-		"HOME=" + temp, "TMPDIR=" + temp, "TMP=" + temp,
-	}
+	env := []string{"GOMAXPROCS=1", "PATH=" + os.Getenv("PATH"), "HOME=" + temp, "TMPDIR=" + temp, "TMP=" + temp}
+	cmd := g.sandbox.command(ctx, temp, env, mount("--bind", dir),
+		program, "-test.failfast", "-castaway.part="+g.part.String(),
+		"-castaway.json="+result, "-castaway.report="+page, fmt.Sprintf("-castaway.seeds=%d", g.seeds))
 
 	output, failed := runAndCapture(cmd)
 	// A test that could not be started is not the submission's fault.
@@ -100,8 +98,9 @@ func (g *grader) runTest(ctx context.Context, program, dir string) (outcome, err
 		return outcome{}, failed
 	}
 
-	r, err := readResult(result)
-	text, _ := os.ReadFile(page) // the row is useful even without a report
+	lines, _ := g.sandbox.readFile(dir, result) // without the file, there are no runs
+	r, err := parseResult(lines)
+	text, _ := g.sandbox.readFile(dir, page) // the row is useful even without a report
 	switch {
 	case r.Failure != nil && r.SetupError == "": // even if the runs after it have timed out
 		return outcome{failureRow(r), text}, nil
@@ -115,10 +114,9 @@ func (g *grader) runTest(ctx context.Context, program, dir string) (outcome, err
 	return outcome{g.passRow(r), text}, nil
 }
 
-// readResult merges the per-test results in the named file, which -castaway.json wrote. Because of -test.failfast,
-// only the last test can have failed.
-func readResult(name string) (all trace.Result, err error) {
-	text, err := os.ReadFile(name)
+// parseResult merges the per-test results that -castaway.json wrote. Because of -test.failfast, only the last test can
+// have failed.
+func parseResult(text []byte) (all trace.Result, err error) {
 	for line := range bytes.Lines(text) {
 		var r trace.Result
 		if err := json.Unmarshal(line, &r); err != nil {
@@ -132,7 +130,7 @@ func readResult(name string) (all trace.Result, err error) {
 		all.SetupError = r.SetupError
 		all.Untestable = r.Untestable
 	}
-	return all, err
+	return all, nil
 }
 
 // passRow converts r, in which no run has failed, to a row of results.csv.

@@ -56,11 +56,19 @@ func writeSubmission(t *testing.T, dir string, changes ...string) {
 	}
 }
 
+// runHere is like run, but adds -no-isolation on a system that has no sandbox.
+func runHere(ctx context.Context, args []string, stdout io.Writer) error {
+	if _, err := newSandbox(ctx); err != nil {
+		args = append([]string{"-no-isolation"}, args...)
+	}
+	return run(ctx, args, stdout)
+}
+
 // grade runs the command with a few seeds, and returns the rows of its table by submission.
 func grade(t *testing.T, out string, args ...string) map[string]row {
 	t.Helper()
 	var printed bytes.Buffer
-	if err := run(t.Context(), append([]string{"-out", out, "-seeds", "5"}, args...), &printed); err != nil {
+	if err := runHere(t.Context(), append([]string{"-out", out, "-seeds", "5"}, args...), &printed); err != nil {
 		t.Fatal(err)
 	}
 	t.Logf("%s", printed.Bytes())
@@ -101,7 +109,7 @@ func readTree(t *testing.T, dir string) map[string]string {
 // goOffline downloads what rafttest needs, and then forbids further downloads.
 func goOffline(t *testing.T) {
 	t.Helper()
-	if err := checkToolchain(t.Context()); err != nil {
+	if err := checkToolchain(t.Context(), nil); err != nil {
 		t.Fatal(err)
 	}
 	t.Setenv("GOPROXY", "off")
@@ -198,7 +206,7 @@ func TestGrade(t *testing.T) {
 	}
 
 	// A pass with fewer runs must not count for more.
-	err = run(t.Context(), append([]string{"-out", out, "-seeds", "9999"}, submissions...), io.Discard)
+	err = runHere(t.Context(), append([]string{"-out", out, "-seeds", "9999"}, submissions...), io.Discard)
 	if err == nil || !strings.Contains(err.Error(), "are for -part snapshots -seeds ") {
 		t.Errorf("with other flags: %v", err)
 	}
@@ -274,7 +282,7 @@ func TestInterrupt(t *testing.T) {
 	writeSubmission(t, dir+"/grace", "func Make(", "func Build(")
 	writeSubmission(t, dir+"/heidi", "type role int", endlessInit)
 	ctx, cancel := context.WithCancel(t.Context())
-	err := run(ctx, []string{"-out", out, "-jobs", "1", dir + "/grace", dir + "/heidi"}, canceler{cancel})
+	err := runHere(ctx, []string{"-out", out, "-jobs", "1", dir + "/grace", dir + "/heidi"}, canceler{cancel})
 	if !errors.Is(err, context.Canceled) {
 		t.Errorf("run returned %v", err)
 	}

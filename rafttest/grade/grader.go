@@ -21,6 +21,8 @@ import (
 type grader struct {
 	options
 	stdout io.Writer
+	// sandbox is nil with -no-isolation.
+	sandbox *sandbox
 	// testSource is the contents of the file given with -test, if any.
 	testSource []byte
 	// mu guards the fields table, tested, and done, and serializes writes to the output directory and stdout.
@@ -57,13 +59,14 @@ func newGrader(o options, stdout io.Writer) (*grader, error) {
 	if old, err := os.ReadFile(name); err == nil && len(t.rows) > 0 && !slices.Equal(old, flags) {
 		return nil, fmt.Errorf("the results in %s are for %s: use the same flags or a different -out", o.out, old)
 	}
-	g := &grader{options: o, stdout: stdout, testSource: testSource, table: t, tested: tested, started: time.Now()}
+	g := &grader{options: o, stdout: stdout, testSource: testSource, table: t, tested: tested}
 	return g, os.WriteFile(name, flags, 0o644)
 }
 
 // gradeAll tests, in parallel, the submissions that have no up-to-date row in results.csv.
 func (g *grader) gradeAll(ctx context.Context, submissions []submission) error {
 	todo := g.selectUntested(submissions)
+	g.started = time.Now()
 
 	workers, running := errgroup.WithContext(ctx)
 	workers.SetLimit(g.jobs)

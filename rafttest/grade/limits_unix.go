@@ -16,7 +16,7 @@ const ulimitScript = `ulimit -d 2097152; ulimit -f 2097152; ulimit -c 0; export 
 // limitedCommand returns a command with resource limits.
 func limitedCommand(ctx context.Context, name string, args ...string) *exec.Cmd {
 	cmd := exec.CommandContext(ctx, "/bin/sh", append([]string{"-c", ulimitScript, name}, args...)...)
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true} // a process group to kill, and no terminal to type into
 	cmd.Cancel = func() error { return killProcessGroup(cmd) }
 	cmd.WaitDelay = 5 * time.Second
 	return cmd

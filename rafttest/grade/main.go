@@ -1,5 +1,5 @@
 // Command grade tests the Rafts of a whole course. It writes a table of results, and an HTML report for each
-// submission that fails:
+// submission that fails. Each submission is isolated with bubblewrap, unless you pass -no-isolation:
 //
 //	go run github.com/castaway-kv/castaway/rafttest/grade submissions/*
 //
@@ -50,6 +50,7 @@ type options struct {
 	part           trace.Part
 	seeds, jobs    int
 	timeout        time.Duration
+	noIsolation    bool
 }
 
 // run parses the command-line arguments args and grades the submissions that they name.
@@ -66,6 +67,8 @@ func run(ctx context.Context, args []string, stdout io.Writer) error {
 	flags.IntVar(&o.seeds, "seeds", 500, "test each submission with this `number` of seeds")
 	flags.IntVar(&o.jobs, "jobs", runtime.NumCPU(), "test this `number` of submissions at the same time")
 	flags.DurationVar(&o.timeout, "timeout", 10*time.Minute, "give up on a submission after this `time`")
+	flags.BoolVar(&o.noIsolation, "no-isolation", false,
+		"let the students' programs use your files and your network, instead of isolating them with bubblewrap")
 	flags.Usage = func() {
 		_, _ = fmt.Fprint(flags.Output(),
 			"Usage: grade [flags] SUBMISSION…\n\n",
@@ -90,11 +93,19 @@ func run(ctx context.Context, args []string, stdout io.Writer) error {
 	if err != nil {
 		return err
 	}
-	if err := checkToolchain(ctx); err != nil {
-		return err
+	var s *sandbox
+	if !o.noIsolation {
+		if s, err = newSandbox(ctx, append(flags.Args(), o.out)...); err != nil {
+			return err
+		}
 	}
+
 	g, err := newGrader(o, stdout)
 	if err != nil {
+		return err
+	}
+	g.sandbox = s
+	if err := checkToolchain(ctx, s); err != nil {
 		return err
 	}
 	return g.gradeAll(ctx, submissions)

@@ -64,7 +64,7 @@ func TestStoredFingerprints(t *testing.T) {
 	forEachSample(t, "rafttest-submissions", func(t *testing.T, release, out string) {
 		paths, _ := filepath.Glob(filepath.Join(release, "rafttest-submissions", "*")) // the pattern is valid
 		var printed strings.Builder
-		if err := run(t.Context(), append([]string{"-out", out, "-seeds", "5"}, paths...), &printed); err != nil {
+		if err := runHere(t.Context(), append([]string{"-out", out, "-seeds", "5"}, paths...), &printed); err != nil {
 			t.Fatal(err)
 		}
 

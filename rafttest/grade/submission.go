@@ -52,6 +52,8 @@ func listSubmissions(paths []string) ([]submission, error) {
 
 // raftPackage is the package of a submission that contains the Raft.
 type raftPackage struct {
+	// root is the directory of the whole submission.
+	root string
 	// module is the directory that contains the submission's go.mod. It is empty if there is none.
 	module string
 	// dir is the directory of the package to test.
@@ -66,12 +68,12 @@ var constructors = map[string]*regexp.Regexp{
 	"StartKVServer": regexp.MustCompile(`(?m)^func StartKVServer\([^)]*\bmaxraftstate\b`),
 }
 
-// findRaft locates the package to test in the submission at root. pkg is its directory relative to root; if pkg is
-// empty, findRaft searches for the function named constructor.
-func findRaft(root, pkg, constructor string) (raftPackage, error) {
-	files, err := goFiles(filepath.Join(root, pkg), false)
-	missing := "there is no Go file in " + pkg
-	if pkg == "" {
+// findRaft locates the package to test in the submission at root. Without -package, it searches for the function named
+// constructor.
+func (g *grader) findRaft(root, constructor string) (raftPackage, error) {
+	files, err := goFiles(filepath.Join(root, g.pkg), false)
+	missing := "there is no Go file in " + g.pkg
+	if g.pkg == "" {
 		files, err = findFiles(root, constructors[constructor])
 		missing = "no package defines the lab's function " + constructor
 	}
@@ -82,7 +84,7 @@ func findRaft(root, pkg, constructor string) (raftPackage, error) {
 		return raftPackage{}, errors.New(missing)
 	}
 
-	r := raftPackage{dir: filepath.Dir(files[0])}
+	r := raftPackage{root: root, dir: filepath.Dir(files[0])}
 	for _, file := range files {
 		if dir := filepath.Dir(file); dir != r.dir {
 			return r, fmt.Errorf("there is a function %s in %s and in %s",
@@ -90,7 +92,11 @@ func findRaft(root, pkg, constructor string) (raftPackage, error) {
 		}
 	}
 
-	source, err := parser.ParseFile(token.NewFileSet(), files[0], nil, parser.PackageClauseOnly)
+	text, err := g.sandbox.readFile(root, files[0])
+	if err != nil {
+		return r, err
+	}
+	source, err := parser.ParseFile(token.NewFileSet(), files[0], text, parser.PackageClauseOnly)
 	if err != nil {
 		return r, err
 	}

@@ -92,7 +92,7 @@ export const pictures = {
   },
   grading: {
     prepare: writeSubmissions,
-    command: 'go run ./rafttest/grade -seeds 20 -out "$OUT" "$OUT"/submissions/*',
+    command: 'go run ./rafttest/grade -no-isolation -seeds 20 -out "$OUT" "$OUT"/submissions/*',
     size: [1000, 1400],
     to: "body",
   },

@@ -22,8 +22,8 @@ var ListFiles = []string{"list", "-deps", "-test", "-f", `{{if and .Module .Modu
 	`{{range .GoFiles}}{{printf "%s\t%s\t%s\n" $.ImportPath $.Dir .}}{{end}}{{end}}`}
 
 // Rewrite adds to replace, a build overlay, a copy in dir of each listed file that has something to substitute. list is
-// the output of ListFiles.
-func Rewrite(list []byte, dir string, replace map[string]string) error {
+// the output of ListFiles, and readFile is like os.ReadFile.
+func Rewrite(list []byte, dir string, replace map[string]string, readFile func(string) ([]byte, error)) error {
 	for line := range strings.Lines(string(list)) {
 		f := strings.Split(strings.TrimSpace(line), "\t")
 		if len(f) != 3 {
@@ -40,7 +40,7 @@ func Rewrite(list []byte, dir string, replace map[string]string) error {
 		}
 
 		name := filepath.Join(folder, base)
-		text, err := os.ReadFile(cmp.Or(replace[name], name))
+		text, err := readFile(cmp.Or(replace[name], name))
 		if err != nil {
 			return err
 		}
@@ -101,5 +101,5 @@ func substituteAll(ctx context.Context, b *gotest.Build) error {
 	if err != nil {
 		return err
 	}
-	return Rewrite(list, b.Dir, b.Overlay)
+	return Rewrite(list, b.Dir, b.Overlay, os.ReadFile)
 }
