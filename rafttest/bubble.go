@@ -42,8 +42,9 @@ func simulate(t *testing.T, start Start, seed uint64, plan faults.Plan, configur
 // main goroutine blocks on a channel from outside, which freezes its clock.
 func inBubble(t *testing.T, seed uint64, f func()) {
 	// A run is reproducible only if rand.Seed takes effect and all goroutines are scheduled on a single CPU.
+	// Changing GODEBUG would turn off the labels that name the member in a panic's stack trace.
 	old := os.Getenv("GODEBUG")
-	_ = os.Setenv("GODEBUG", "randseednop=0,"+old) // t.Setenv refuses parallel tests
+	_ = os.Setenv("GODEBUG", "randseednop=0,tracebacklabels=1,"+old) // t.Setenv refuses parallel tests
 	defer func() { _ = os.Setenv("GODEBUG", old) }()
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
 	defer func(r io.Reader) { crand.Reader = r }(crand.Reader)

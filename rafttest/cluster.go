@@ -122,6 +122,7 @@ func newCluster(start Start, seed uint64, plan faults.Plan) *cluster {
 	}
 	c.network.seedHash.Word(seed)
 	c.checker.OnDeviation = c.followDeviation
+	c.checker.OnNewTerm = func(id int) { c.after(0, func() { c.askRole(c.members[id]) }) }
 
 	// Apply the faults that are settings for the whole run, and keep the others for scheduleFaults.
 	for _, f := range plan.Faults {

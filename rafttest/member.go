@@ -96,11 +96,38 @@ func (c *cluster) crash(m *member) {
 
 	c.abortUnreachableCalls(m.node)
 	if raft := m.raft; raft != nil {
-		go raft.Stop()
+		m.goUnpaused(raft.Stop)
 	}
 	m.node = nil
 	m.raft = nil
 	c.record(&trace.Event{Kind: trace.Crashed, Member: m.id})
+}
+
+// goUnpaused calls f in a new goroutine of m that is never paused, so that it doesn't change which others are.
+func (m *member) goUnpaused(f func()) {
+	go func() {
+		locks.NewMember(m.id, nil).Enter()
+		f()
+	}()
+}
+
+// askRole checks that m, which has just entered a term, doesn't report that it leads a term that it hasn't won.
+func (c *cluster) askRole(m *member) {
+	raft, node, began := m.raft, m.node, c.now()
+	if raft == nil || len(c.clients) > 0 || c.checker.IsLeader(m.id) { // a service might hide its Raft
+		return
+	}
+
+	m.goUnpaused(func() {
+		// If State had to wait, it might have read the term and the role at different moments.
+		if term, leads := raft.State(); leads && c.now() == began {
+			c.post(m.id, func() {
+				if !node.crashed {
+					c.record(&trace.Event{Kind: trace.ClaimedLeadership, Member: m.id, Entry: &trace.Entry{Term: term}})
+				}
+			})
+		}
+	})
 }
 
 // persistedState returns the contents of a running member's disk.

@@ -15,7 +15,8 @@ type Raft interface {
 	// the leader returns the new entry's index and term, and true. Commands are ints, so a Raft that needs strings or
 	// bytes can use their decimal digits.
 	Propose(command any) (index, term int, leader bool)
-	// State returns the member's current term and whether it believes it is the leader.
+	// State returns the member's current term and whether it believes it is the leader. [Run] calls it when the
+	// member enters a new term, to check that it doesn't claim a term that it hasn't won.
 	State() (term int, leader bool)
 	// Stop shuts the member down. Its goroutines should exit soon.
 	Stop()

@@ -56,7 +56,7 @@ func (s *recorder) add(e *trace.Event) {
 	defer s.mu.Unlock()
 	s.events = append(s.events, e)
 	e.Number = len(s.events)
-	e.MemberName, e.PeerName = s.clientName(e.Member), s.clientName(e.Peer)
+	e.MemberName, e.PeerName = clientName(e.Member, s.members), clientName(e.Peer, s.members)
 
 	if s.streamEvents {
 		e.Request.Format()
@@ -66,11 +66,11 @@ func (s *recorder) add(e *trace.Event) {
 }
 
 // clientName returns "client a" for the ID of the first client, and "" for that of a member.
-func (s *recorder) clientName(id int) string {
-	if id < s.members {
+func clientName(id, members int) string {
+	if id < members {
 		return ""
 	}
-	return "client " + clients.Name(id-s.members)
+	return "client " + clients.Name(id-members)
 }
 
 // last returns the latest event of a kind at a member, or nil.

@@ -82,3 +82,45 @@ func TestBusyLoopEndsSearch(t *testing.T) {
 		t.Errorf("want %s:\n%s", want, output)
 	}
 }
+
+// The report of a panic names its member and the go statement, and selects only that member's variables.
+func TestPanicNamesMember(t *testing.T) {
+	if mode := os.Getenv(childEnv); mode != "" {
+		*rafttest.MaxShrinkTime = 0
+		rafttest.Run(t, func(n *rafttest.Node) rafttest.Raft {
+			go func() {
+				time.Sleep(time.Second)
+				if n.ID() == 1 && mode == "goroutine" {
+					panic("an empty batch")
+				}
+			}()
+			return panicsInStop{peers.Start("")(n).(*peers.Raft), n.ID() == 2 && mode == "Stop"}
+		}, rafttest.Seeds(10))
+		return
+	}
+
+	output := failingChild(t, "goroutine")
+	want := regexp.MustCompile(`member 1 panics: an empty batch\n.* ← the go statement at search_test.go:\d+`)
+	_, selected, _ := strings.Cut(output, "Selected events")
+	selected, _, _ = strings.Cut(selected, "Last known values")
+	showsOthers := regexp.MustCompile(`member [^1] has \w+=`).MatchString(selected)
+	if !want.MatchString(output) || !strings.Contains(selected, "member 1 has") || showsOthers {
+		t.Errorf("want %s, and the changes of member 1:\n%s", want, output)
+	}
+
+	if output := failingChild(t, "Stop"); !strings.Contains(output, "member 2 panics: stopped") {
+		t.Error(output)
+	}
+}
+
+type panicsInStop struct {
+	*peers.Raft
+	panics bool
+}
+
+func (r panicsInStop) Stop() {
+	if r.panics {
+		panic("stopped")
+	}
+	r.Raft.Stop()
+}

@@ -213,6 +213,7 @@ func collectResults(t workerTask, lines []workerRecord, output []byte) workerRes
 
 	if run != nil { // it has no end, so the process has died in it
 		run.Finding = failure.Crash(output)
+		run.Finding.Last().MemberName = clientName(run.Finding.Last().Member, run.Members)
 		r.runs++
 		r.findings = append(r.findings, run)
 	} else if goruntime.HasRace(string(output)) {

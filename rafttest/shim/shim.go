@@ -48,10 +48,7 @@ func (t *Timer) Reset(d time.Duration) bool  { return (*time.Timer)(t).Reset(lat
 func (t *Timer) Stop() bool                  { return (*time.Timer)(t).Stop() }
 
 func AfterFunc(d time.Duration, f func()) *Timer {
-	if t := virtual.Current(); t != nil {
-		f = t.Adopt(f)
-	}
-	return (*Timer)(time.AfterFunc(late(d), f))
+	return (*Timer)(time.AfterFunc(late(d), locks.Adopt(f)))
 }
 
 func Now() time.Time {

@@ -158,10 +158,13 @@ func (h selection) addEnd(run *trace.Run) {
 		return // the finding has the last messages
 	}
 
+	// Deadlocks and panics happen within a member, which the finding names if it is known.
+	isLocal := property == trace.NoDeadlock || (property == trace.NoPanic && run.Finding.Last().Member >= 0)
 	for id := range run.Members {
-		if property != trace.NoDeadlock || subjectOf(run.Finding).members[id] {
-			h.addRecent(id, end, false)
+		if isLocal && !subjectOf(run.Finding).members[id] {
+			continue
 		}
+		h.addRecent(id, end, false)
 		if property == trace.NoPanic {
 			h.addLast(2, end, func(e *trace.Event) bool { return e.Member == id && touchesLog(e) })
 		}

@@ -1,7 +1,10 @@
 package failure
 
 import (
+	"fmt"
+	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/castaway-kv/castaway/internal/goruntime"
@@ -18,7 +21,16 @@ func Crash(output []byte) *trace.Finding {
 	}
 
 	if p, ok := goruntime.LastPanic(text); ok {
-		return trace.NewFinding(trace.NoPanic, event(trace.Panicked, p.Message, p.Goroutine.Frames))
+		e := event(trace.Panicked, p.Message, p.Goroutine.Frames)
+		if creator := p.Goroutine.Creator; creator.Line > 0 && isUserCode(creator) {
+			e.Code = append(e.Code, "the go statement at "+creator.String())
+		}
+		// The goroutine's header ends with the label from locks.NewMember.
+		label := regexp.MustCompile(fmt.Sprintf(`(?m)^goroutine %d .*\{member: (\d+)}`, p.Goroutine.ID))
+		if match := label.FindStringSubmatch(text); match != nil {
+			e.Member, _ = strconv.Atoi(match[1])
+		}
+		return trace.NewFinding(trace.NoPanic, e)
 	}
 
 	var accesses []*trace.Event

@@ -10,6 +10,7 @@ import (
 	"context"
 	"encoding/json"
 	"runtime/pprof"
+	"strconv"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -54,9 +55,9 @@ type Member struct {
 	pause  func()
 }
 
-// NewMember returns a member whose goroutines call pause before they take a lock.
+// NewMember returns a member whose goroutines call pause before they take a lock. Their stack traces show id.
 func NewMember(id int, pause func()) *Member {
-	labels := pprof.WithLabels(context.Background(), pprof.Labels("rafttest", "member"))
+	labels := pprof.WithLabels(context.Background(), pprof.Labels("member", strconv.Itoa(id)))
 	return &Member{ID: id, labels: labels, pause: pause}
 }
 
@@ -64,6 +65,18 @@ func NewMember(id int, pause func()) *Member {
 func (m *Member) Enter() {
 	pprof.SetGoroutineLabels(m.labels)
 	members.LoadOrStore(goruntime.Labels(), m)
+}
+
+// Adopt returns f as a function of the caller's member, for time.AfterFunc, whose goroutines inherit nothing.
+func Adopt(f func()) func() {
+	m := currentMember()
+	if m == nil {
+		return f
+	}
+	return func() {
+		m.Enter()
+		f()
+	}
 }
 
 // currentMember returns the member of the calling goroutine, or nil.

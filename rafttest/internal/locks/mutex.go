@@ -126,7 +126,7 @@ func (m *RWMutex) identify() *Member {
 	}
 
 	switch first := m.member.Load(); {
-	case member == nil: // the goroutines of time.AfterFunc inherit no labels
+	case member == nil: // the goroutines of a library's time.AfterFunc inherit no labels
 		return first
 	case first == nil && member.pause != nil:
 		// Without a pause function, the goroutine belongs to the simulation itself.

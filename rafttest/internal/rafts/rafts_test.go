@@ -187,11 +187,14 @@ var twoRafts = flag.Bool("two-rafts", false, "run the child process of TestSecon
 func TestSecondRun(t *testing.T) {
 	if *twoRafts {
 		rafttest.Run(t, peers.Start(rafts.None), rafttest.Seeds(1))
-		rafttest.Run(t, func(*rafttest.Node) rafttest.Raft { panic("the second Raft") }, rafttest.Seeds(1))
+		rafttest.Run(t, func(n *rafttest.Node) rafttest.Raft {
+			time.AfterFunc(time.Millisecond, func() { panic("the second Raft") }) // a timer's member is named, too
+			return peers.Start(rafts.None)(n)
+		}, rafttest.Seeds(1))
 		return
 	}
 	output, err := exec.Command(os.Args[0], "-test.v", "-test.run=^TestSecondRun$", "-two-rafts").CombinedOutput()
-	if err == nil || !regexp.MustCompile(`(?s)no violation found.*the second Raft`).Match(output) {
+	if err == nil || !regexp.MustCompile(`(?s)no violation found.*member 0 panics: the second Raft`).Match(output) {
 		t.Errorf("want a pass and then a panic, got %v:\n%s", err, output)
 	}
 }

@@ -89,7 +89,7 @@ func (c *Coverage) Unexercised(required Part) (list []string) {
 		return []string{"the log, its persistence, and snapshots, because no command got an index"}
 	}
 	if c.Restarts == 0 && required >= Persistence {
-		list = append(list, "persistence, because no member was restarted (NoCrashes turns that off)")
+		list = append(list, "persistence, because no member was restarted")
 	}
 	switch {
 	case required < Snapshots || c.SnapshotsInstalled > 0:

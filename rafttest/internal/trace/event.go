@@ -139,6 +139,8 @@ func (e *Event) String() string {
 			"%s", e.Member, e.Value, FormatTime(e.Since))
 	case e.Kind == ClientReturned:
 		return fmt.Sprintf("client %s, called at %s", e.Value, FormatTime(e.Since))
+	case e.Kind == Panicked && e.Member >= 0:
+		return e.formatMember() + " panics: " + e.Value
 	default:
 		return phrases[e.Kind] + e.Value
 	}

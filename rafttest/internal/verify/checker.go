@@ -11,6 +11,8 @@ import (
 type Checker struct {
 	// OnDeviation, if set, is called when a member deviates from Figure 2.
 	OnDeviation func(member int)
+	// OnNewTerm, if set, is called when a member shows a higher term than before.
+	OnNewTerm func(member int)
 
 	members []*member
 	// leaders has the terms in which a member has acted as leader. maxLeaderTerm is the highest of them.
@@ -96,6 +98,7 @@ func (c *Checker) Observe(e *trace.Event) {
 	}
 
 	m := c.members[e.Member]
+	termBefore := m.term()
 	switch e.Kind {
 	case trace.Started:
 		m.start, m.lastApply = e, e
@@ -118,12 +121,16 @@ func (c *Checker) Observe(e *trace.Event) {
 	case trace.Proposed:
 		c.checkProposal(m, e)
 	case trace.ClaimedLeadership:
-		c.checkOnlyLeader(e, e.Entry.Term)
+		c.checkElected(m, e, e.Entry.Term)
 	case trace.Applied:
 		c.checkApplied(m, e)
 	case trace.SnapshotApplied:
 		c.checkSnapshot(m, e)
 	default:
+	}
+
+	if m.term() > termBefore && c.OnNewTerm != nil {
+		c.OnNewTerm(e.Member)
 	}
 }
 

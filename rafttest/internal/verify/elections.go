@@ -66,17 +66,19 @@ func (c *Checker) checkVote(m *member, e *trace.Event) {
 // checkLeader checks e, at which m acts as the leader of term.
 func (c *Checker) checkLeader(m *member, e *trace.Event, term int) {
 	m.isLeader = m.isLeader || term == m.term()
-	if c.hasVotes && !c.hasLed(e.Member, term) {
-		c.checkMajority(m, e, term)
-	}
-	c.checkOnlyLeader(e, term)
+	c.checkElected(m, e, term)
 }
 
 func (c *Checker) hasLed(member, term int) bool {
 	return c.leaders[term] != nil && c.leaders[term].first.Member == member
 }
 
-func (c *Checker) checkOnlyLeader(e *trace.Event, term int) {
+// checkElected checks that m, and no other member, has won the election of term.
+func (c *Checker) checkElected(m *member, e *trace.Event, term int) {
+	if c.hasVotes && !c.hasLed(e.Member, term) {
+		c.checkMajority(m, e, term)
+	}
+
 	if l := c.leaders[term]; l == nil {
 		c.leaders[term] = &leadership{e, math.MaxInt, make([]*trace.Event, len(c.members))}
 		c.maxLeaderTerm = max(c.maxLeaderTerm, term)

@@ -428,6 +428,20 @@ func TestClaimedLeadership(t *testing.T) {
 	}
 }
 
+// Reporting a term that nobody has won breaks no property, but a rule.
+func TestClaimWithoutVotes(t *testing.T) {
+	s := newScript()
+	s.elect(0, 1, "", 1, 2)
+	s.note(trace.ClaimedLeadership, 0, 0, 1, "")
+	s.expectNoFinding(t)
+
+	s.sendDropped(0, voteRequest(2, ""))
+	s.note(trace.ClaimedLeadership, 0, 0, 2, "")
+	if all := s.Deviations(); len(all) != 1 || all[0].Property != trace.MajorityVotes {
+		t.Errorf("got %+v, want a deviation from MajorityVotes", all)
+	}
+}
+
 // Term 0 is a term if an election has it. Otherwise, such an entry is a placeholder.
 func TestTermZero(t *testing.T) {
 	for firstTerm, want := range []bool{true, false} {

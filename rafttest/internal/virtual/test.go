@@ -150,11 +150,3 @@ func (t *Test) Now() time.Time {
 	}
 	return now.Add(time.Duration(t.lastNow.Add(1) - now.UnixNano()))
 }
-
-// Adopt returns f as a function of the test, for time.AfterFunc, whose goroutines inherit nothing.
-func (t *Test) Adopt(f func()) func() {
-	return func() {
-		t.goroutines.Enter()
-		f()
-	}
-}
