@@ -62,7 +62,7 @@ func TestFoldersWithSeveralAnswersNeedTheFlag(t *testing.T) {
 
 // Unpacking an archive can add a folder around the sections.
 func TestSectionsInsideAnotherFolder(t *testing.T) {
-	t.Chdir(classDirectory(t, "+hw/x/1.txt hw/x/2.txt hw/y/3.txt"))
+	t.Chdir(classDirectory(t, "+hw/x/1.txt hw/x/2.txt hw/y/3.txt readme.txt"))
 	checkRefusal(t, []string{"2", "--folders", "sections", "."}, "grade hw instead")
 	checkVerdicts(t, mustGrade(t, "2", "--folders", "sections", "hw"), "1 yes", "2 no", "3 no")
 }

@@ -223,8 +223,13 @@ func TestRowsThatMightBeSomebodyElsesNeedReview(t *testing.T) {
 // Two sections can each have a student number 1.
 func TestSeveralTables(t *testing.T) {
 	a, b := writeTable(t, "id,link\n1,WIN\n2,WIN"), writeTable(t, "Link;ID\nLOSE;3\nLOSE;1")
-	checkVerdicts(t, mustGrade(t, "2", a, b), "1 review", "2 yes", "3 no")
-	checkVerdicts(t, mustGrade(t, "2", "--id-column", "id", a, b), "1 yes", "2 yes", "3 no")
+	checkVerdicts(t, mustGrade(t, "2", "--id-column", "id", a, b), a+"/1 yes", "2 yes", "3 no", b+"/1 no")
+	checkVerdicts(t, mustGrade(t, "2", "--folders", "students", a, b), "1 yes", "2 yes", "3 no")
+}
+
+func TestCellThatEqualsAHeading(t *testing.T) {
+	path := writeTable(t, "Email,Contact me by,Answer\na@x.edu,Phone,WIN\nb@x.edu,Email,")
+	checkVerdicts(t, mustGrade(t, "2", path), "a@x.edu yes", "b@x.edu missing")
 }
 
 func TestOtherExportsAreRefused(t *testing.T) {

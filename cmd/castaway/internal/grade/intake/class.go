@@ -96,8 +96,7 @@ func (s *Student) Read() (all Submission) {
 		all.Places = append(all.Places, p.place)
 		for detail, value := range p.person {
 			if cmp.Or(person[detail], value) != value {
-				all.Doubt = "the rows with this ID might be from different people: correct their IDs or names, " +
-					"or if they're in different tables, confirm the IDs with --id-column"
+				all.Doubt = "the rows with this ID might be from different people: correct their IDs or names"
 			}
 			person[detail] = value
 		}

@@ -18,8 +18,9 @@ func (c *Class) addDirectory(dir string) error {
 	if len(paths) == 0 {
 		return fmt.Errorf("%s: the directory contains no submissions", dir)
 	}
-	if len(paths) == 1 && c.options.Folders == "sections" {
-		c.wrapper = paths[0]
+	folders := slices.DeleteFunc(slices.Clone(paths), func(path string) bool { return !isFolder(path) })
+	if len(folders) == 1 && c.options.Folders == "sections" {
+		c.wrapper = folders[0]
 	}
 	c.addFiles(paths, dir, c.options.Folders)
 	return nil

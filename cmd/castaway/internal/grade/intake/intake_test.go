@@ -66,7 +66,7 @@ func FuzzTable(f *testing.F) {
 		}
 
 		c.byID = map[string][]*Student{}
-		c.addRows(parsed, "")
+		c.addRows(parsed, "", false)
 		var places []string
 		for _, s := range c.Students {
 			places = append(places, s.Read().Places...)

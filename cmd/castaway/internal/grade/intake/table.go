@@ -33,11 +33,7 @@ func (c *Class) addTables(paths []string) error {
 			return cli.FileError(path, err)
 		}
 
-		suffix := ""
-		if len(paths) > 1 {
-			suffix = " of " + path
-		}
-		c.addRows(t, suffix)
+		c.addRows(t, path, len(paths) > 1)
 	}
 	return nil
 }
@@ -88,9 +84,12 @@ func parseTable(source string, o Options) (*table, error) {
 
 // checkHeadings returns an error if other headings follow, since the columns below them mean something else.
 func (t *table) checkHeadings() error {
-	isIDsHeading := func(cell string) bool { return cell != "" && strings.EqualFold(cell, t.header.at(t.idColumn)) }
+	isHeading := func(cell string) bool {
+		return cell != "" && slices.ContainsFunc(t.header.cells, func(h string) bool { return strings.EqualFold(h, cell) })
+	}
 	for _, r := range t.body {
-		if slices.ContainsFunc(r.cells, isIDsHeading) && !slices.ContainsFunc(r.cells, isStudentsAnswer) {
+		hasHeadings := isHeading(r.at(t.idColumn)) || len(r.columns(isHeading)) > 1
+		if hasHeadings && !slices.ContainsFunc(r.cells, isStudentsAnswer) {
 			return fmt.Errorf("line %d: a second table with other columns starts here: save it as its own file", r.line)
 		}
 	}
@@ -102,22 +101,27 @@ func (t *table) checkHeadings() error {
 // It also matches an answer that has slipped into the column.
 var missingID = LazyRegexp(`(?i)^([^\pL\pN]*|00+|#?n/a|#\w+[!?]|[0-9][.,][0-9]+e\+[0-9]+|anonymous)$|\n|://`)
 
-// addRows adds the rows of t. suffix names the table if it's one of several.
-func (c *Class) addRows(t *table, suffix string) {
+// addRows adds the rows of the table at path. Two tables can each have a student number 1, so each is a section
+// unless the teacher says otherwise.
+func (c *Class) addRows(t *table, path string, isOneOfSeveral bool) {
+	suffix, section := "", path
+	if isOneOfSeveral {
+		suffix = " of " + path
+	}
+	if c.options.Folders == "students" {
+		section = ""
+	}
+
 	mightHoldAnswer := func(cell string) bool { return newDocument("", cell).MightHoldAnswer() }
 	for _, r := range t.body {
 		p := t.part(r, fmt.Sprintf("line %d%s", r.line, suffix))
-		if c.options.IDColumn == "" {
-			p.person[""] = suffix // two sections can each have a student number 1
-		}
-
 		id := strings.TrimSpace(escape.ParseCell(r.at(t.idColumn)))
 		switch {
 		case !missingID().MatchString(id):
-			c.add("", id, p)
+			c.add(section, id, p)
 		case slices.ContainsFunc(r.cells, mightHoldAnswer):
 			p.doubt = fmt.Sprintf("the row has %.40q instead of an ID: fill it in, or choose another --id-column", id)
-			c.add("", p.place, p)
+			c.add(section, p.place, p)
 		default:
 			t.skipped = append(t.skipped, strconv.Itoa(r.line))
 		}
