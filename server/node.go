@@ -113,8 +113,8 @@ func (n *Node) Watch(ctx context.Context, r watch.CreateRequest) iter.Seq2[Event
 func (n *Node) Export(ctx context.Context, w io.Writer) error { return n.inner().Export(ctx, w) }
 
 // Import fills a new store from the output of [Node.Export]. The import is atomic, and other writes wait for it to
-// finish. The store becomes an exact copy, and also takes over the export's history setting unless Config.Compaction
-// is set. Leases continue as they would after a restart. If the export has authentication enabled, the caller must
+// finish. The store becomes an exact copy, and also takes over the export's history setting unless it has been given
+// one other than the default of Open. Leases continue as they would after a restart. If the export has authentication enabled, the caller must
 // either be root in the exported data or use [WithFullAccess].
 //
 // Import fails if the data exceeds the quota. It can also return ErrNotNew, ErrRevisionTooHigh, kv.ErrNoSpace,

@@ -264,7 +264,10 @@ func TestStoredExportsAndSnapshots(t *testing.T) {
 		restore := func(file string) *server.Node {
 			dir := t.TempDir()
 			castaway(t, "restore", filepath.Join(sample, file), "--data-dir", dir, "--exact-copy")
-			want, _ := os.ReadFile(filepath.Join(sample, "backup-history.json")) // absent if the backups carry none
+			want, err := os.ReadFile(filepath.Join(sample, "backup-history.json"))
+			if err != nil { // the backups carry none
+				want = []byte(`{"keep_all":true}` + "\n")
+			}
 			if got, _ := os.ReadFile(filepath.Join(dir, "history.json")); !bytes.Equal(got, want) {
 				t.Errorf("%s restores the history setting %q, want %q", file, got, want)
 			}

@@ -360,10 +360,10 @@ func (n *Node) startCompactionTimer() {
 	}
 }
 
-// compactEvery discards the optional history at each interval, until the node stops or r is no longer its setting.
+// compactEvery discards the optional history at each interval, until the node stops.
 func (n *Node) compactEvery(interval time.Duration, r *retention) {
 	noteTime := func() {
-		if r.Age > 0 && r == n.history() {
+		if r.Age > 0 {
 			n.ages.add(n.config.Dir, r, n.Status().Revision)
 		}
 	}
@@ -375,9 +375,6 @@ func (n *Node) compactEvery(interval time.Duration, r *retention) {
 		case <-n.stopped:
 			return
 		case <-ticks:
-		}
-		if r != n.history() {
-			return
 		}
 		if !n.compactor.mayCompact.Load() {
 			continue

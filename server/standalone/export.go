@@ -80,7 +80,7 @@ func (n *Node) Import(ctx context.Context, r io.Reader) error {
 		return err
 	}
 
-	n.adoptHistory(historySetting) // before the data is durable, so that a crash can't leave it with another setting
+	finishHistory := n.prepareHistory(historySetting)
 	err = n.awaitReply(ctx, pending).Err
 	if err == nil {
 		err = n.Defragment(ctx)
@@ -91,6 +91,7 @@ func (n *Node) Import(ctx context.Context, r io.Reader) error {
 	}
 
 	// Clients only see the state now that it is durable.
+	finishHistory(err == nil)
 	n.locked(func() {
 		if err == nil {
 			n.replica.Machine().Adopt(state)

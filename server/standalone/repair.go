@@ -148,7 +148,8 @@ func (r *RepairPlan) salvageState() error {
 	return state.SkipTo(r.NewRevision)
 }
 
-// showsAuth reports whether an entry enables authentication or comes from a client that has logged in.
+// showsAuth reports whether an entry enables authentication or comes from a client that has logged in. A client
+// certificate shows nothing, because it names a user even while authentication is off.
 func showsAuth(e raft.Entry) bool {
 	in, _ := decodeEntry("", &e) // an unknown request shows nothing
 	request, _ := in.Request.(kv.AuthRequest)

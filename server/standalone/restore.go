@@ -28,6 +28,8 @@ func Restore(path string, state *machine.Machine, bump kv.Revision) (err error) 
 	if store.historySetting, err = prepareImport(state, max(0, bump)); err != nil {
 		return err
 	}
+	// etcd's snapshots have no setting, and a program's default mustn't discard their history.
+	store.historySetting = cmp.Or(store.historySetting, Compaction{KeepAll: true}.encode())
 
 	dir, err := files.OpenOffline(path, nil)
 	if err != nil {
@@ -75,7 +77,7 @@ func (s *initialStore) restore(dir *files.Offline, bump kv.Revision) error {
 type initialStore struct {
 	identity Identity
 	state    *machine.Machine
-	// historySetting is the content of historyFile, or "" to write none.
+	// historySetting is the content of historyFile, or "" in a repair, which leaves that file alone.
 	historySetting string
 	// last is the position of the snapshot in the Raft log. Its index is not 0, which would mean that there is none.
 	last raft.Position

@@ -101,15 +101,21 @@ func (n *Node) saveHistory() {
 	}
 }
 
-// adoptHistory takes over the history setting of a backup, unless it has none or the node was given its own.
-func (n *Node) adoptHistory(setting string) {
-	if setting == "" || n.config.Compaction != (Compaction{}) {
-		return
+// prepareHistory saves the history setting of a backup that is being imported, so that a crash can't leave its data with
+// another one. The result must be called when the import has ended. Only the default gives way to a backup's setting.
+func (n *Node) prepareHistory(setting string) (finish func(isImported bool)) {
+	if setting == "" || !n.history().Recent || n.config.Compaction.Recent {
+		return func(bool) {}
 	}
 
 	c, _ := decodeCompaction(setting)
-	n.setHistory(c, true)
-	n.isHistoryUnsaved.Store(true)
-	n.saveHistory()
-	n.startCompactionTimer()
+	err := historyFile.Write(n.config.Dir, []byte(c.encode()))
+	return func(isImported bool) {
+		if isImported {
+			n.setHistory(c, true)
+			n.startCompactionTimer()
+		}
+		n.isHistoryUnsaved.Store(err != nil || !isImported)
+		n.saveHistory()
+	}
 }

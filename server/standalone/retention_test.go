@@ -192,8 +192,7 @@ func TestBackupCarriesCompaction(t *testing.T) {
 					t.Fatal(err)
 				}
 
-				// The server's default differs from the library's, and neither may prevail.
-				imported := Config{Dir: t.TempDir(), Compaction: c.target, EtcdSchedule: !c.isWhole}
+				imported := Config{Dir: t.TempDir(), Compaction: c.target}
 				results := []bool{
 					useAndClose(t, imported, func(t *testing.T, n *Node) {
 						t.Helper()
@@ -211,6 +210,27 @@ func TestBackupCarriesCompaction(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestImportKeepsChosenCompaction(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var export bytes.Buffer
+		if err := open(t, Config{}).Export(t.Context(), &export); err != nil {
+			t.Fatal(err)
+		}
+
+		dir := t.TempDir()
+		useAndClose(t, Config{Dir: dir, Compaction: Compaction{Revisions: 500}}, onlyRead)
+		if !useAndClose(t, Config{Dir: dir}, func(t *testing.T, n *Node) {
+			t.Helper()
+			if err := n.Import(t.Context(), &export); err != nil {
+				t.Fatal(err)
+			}
+			fillHistory(t, n)
+		}) {
+			t.Error("another store's default has replaced the setting")
+		}
+	})
 }
 
 func TestUnreadableChoiceKeepsAllHistory(t *testing.T) {

@@ -43,7 +43,8 @@ func (o Optional) Write(dir string, data []byte) error {
 
 	name := o.Name
 	path := filepath.Join(dir, name)
-	if exists(filepath.Join(dir, ownPrefix+name)) || o.isTaken(path) || o.isTaken(path+partSuffix) {
+	isPartTaken := o.isTaken(path+partSuffix) && !isEmptyFile(path+partSuffix) // a crash can leave an empty one
+	if exists(filepath.Join(dir, ownPrefix+name)) || o.isTaken(path) || isPartTaken {
 		name = ownPrefix + name
 	}
 	return (&Dir{path: dir}).writeFile(name, data)

@@ -14,26 +14,24 @@ import (
 // heldFile is a file that the member keeps open. The zero value is none.
 type heldFile struct {
 	path string
+	// info identifies the file. If it is nil, any file at path will do.
 	info fs.FileInfo
 }
 
-// hold remembers which file is at path, unless the host lets nobody remove an open file.
-func hold(path string) (f heldFile, err error) {
-	f.path = path
-	if !onWindows && !inBrowser {
-		f.info, err = os.Stat(path)
-	}
-	return f, err
+// hold remembers which file is at path.
+func hold(path string) (heldFile, error) {
+	info, err := os.Stat(path)
+	return heldFile{path, info}, err
 }
 
 // check returns an error if the path no longer leads to the file. Other errors of Stat don't show that it is gone.
 func (f heldFile) check() error {
-	if f.info == nil {
+	if f.path == "" || onWindows || inBrowser { // these hosts let nobody remove an open file
 		return nil
 	}
 
 	now, err := os.Stat(f.path)
-	isReplaced := err == nil && !os.SameFile(now, f.info)
+	isReplaced := err == nil && f.info != nil && !os.SameFile(now, f.info)
 	if isReplaced || errors.Is(err, fs.ErrNotExist) {
 		return goneError(f.path)
 	}

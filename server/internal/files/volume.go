@@ -246,7 +246,7 @@ func (d *Dir) write(records []wal.Encoded) error {
 	for i := range records {
 		v.batch.Write(records[i].Number, records[i].Data)
 		if v.trackSize(&records[i]) {
-			d.needed.Store(v.newestPath(), nil)
+			d.noteNewFile()
 		}
 		size += len(records[i].Data)
 	}
@@ -261,13 +261,18 @@ func (d *Dir) write(records []wal.Encoded) error {
 		v.batch = tidwall.Batch{}
 		_ = v.current.ClearCache() // fails only if the write has failed too
 	}
-	if err == nil && v.newestName != filepath.Base(v.newest.path) {
-		v.newest, err = hold(v.newestPath())
+	// On FAT file systems, a file only gets its lasting identity with its first bytes.
+	if err == nil && v.newest.info == nil && v.size > 0 {
+		v.newest, err = hold(v.newest.path)
 	}
 	return err
 }
 
-func (v *volumeLog) newestPath() string { return filepath.Join(v.path, v.newestName) }
+// noteNewFile makes checkPresent look for the newest WAL file.
+func (d *Dir) noteNewFile() {
+	d.log.newest = heldFile{path: filepath.Join(d.log.path, d.log.newestName)}
+	d.needed.Store(d.log.newest.path, nil)
+}
 
 // trackSize adds an appended record to the size of the current WAL file. It mirrors when tidwall/wal starts a new
 // file, so that Sync knows when to sync the directory, and reports whether it does after this record.
@@ -329,9 +334,8 @@ func (d *Dir) startVolume(first *wal.Encoded) error {
 	v.numDurable = -1
 	v.size = 0
 	v.newestName = volumeName(number)
-	d.needed.Store(v.newestPath(), nil)
-	v.newest, err = hold(v.newestPath())
-	return err
+	d.noteNewFile()
+	return nil
 }
 
 // close syncs and closes the open tidwall/wal log, if there is one.
@@ -351,7 +355,7 @@ func (v *volumeLog) allocateNewest() (err error) {
 		return err
 	}
 
-	if v.allocated, err = os.OpenFile(v.newestPath(), os.O_WRONLY, 0); err == nil {
+	if v.allocated, err = os.OpenFile(v.newest.path, os.O_WRONLY, 0); err == nil {
 		v.allocatedSize = 0
 		v.allocateAhead()
 	}

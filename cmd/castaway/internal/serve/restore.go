@@ -31,7 +31,7 @@ type restoreOptions struct {
 }
 
 // maxRevisionBump is the largest value of --bump-revision, which keeps revisions far from overflowing int64.
-const maxRevisionBump = 1_000_000_000_000_000
+const maxRevisionBump = 1 << 52
 
 // chooseRestore asks for the one fact about a snapshot that the file can't tell.
 const chooseRestore = `did clients write anything after this snapshot was saved? Add one of these flags:
