@@ -25,6 +25,9 @@ type Checker struct {
 	// partitions that prove the last verdict: all of them for a pass, or the violating partition.
 	partitions, decided [][]porcupine.Operation
 
+	// joined, if not nil, returns a checker of all partitions together, because ties connect them.
+	joined func() *Checker
+
 	// lookAhead, if set, prunes the search: a write is not linearized until all operations that returned an older
 	// revision have been.
 	lookAhead bool
@@ -85,6 +88,9 @@ func ForModel[S, I, O any](m linearize.Model[S, I, O], history []linearize.Event
 			a.findTies(ops)
 		}
 	}
+	if m.SequentialClients && len(c.partitions) > 1 && a.hasCrossingTies(c.partitions) {
+		c.joined = func() *Checker { return ForModel(m.Joined(history), history) }
+	}
 	c.model = a.model()
 	return c
 }
@@ -143,6 +149,26 @@ func (a *porcupineAdapter[S, I, O]) findTies(ops []porcupine.Operation) {
 		e := &a.history[i]
 		return ties.Op{Client: e.Client, Call: e.Call, Return: e.Return, IsOpen: e.Outcome == linearize.Unknown}, i
 	})
+}
+
+// hasCrossingTies reports whether two clients move on to another partition at the same time, without which the
+// partitions' orders always fit together.
+func (a *porcupineAdapter[S, I, O]) hasCrossingTies(partitions [][]porcupine.Operation) bool {
+	ops := slices.Concat(partitions...)
+	slices.SortFunc(ops, func(x, y porcupine.Operation) int { return cmp.Compare(x.Input.(int), y.Input.(int)) })
+	whole := porcupineAdapter[S, I, O]{history: a.history}
+	whole.findTies(ops)
+
+	movers := map[int64]int{}
+	for i, e := range a.history {
+		if before, ok := whole.predecessors[i]; ok && a.Partition(e.Input) != a.Partition(a.history[before].Input) {
+			if client, ok := movers[e.Call]; ok && client != e.Client {
+				return true
+			}
+			movers[e.Call] = e.Client
+		}
+	}
+	return false
 }
 
 // mustWait reports whether operation i has a predecessor that is missing from prefix.
@@ -219,9 +245,9 @@ func (a *porcupineAdapter[S, I, O]) step(prefix *partialLinearization, state S, 
 	return &partialLinearization{state: next, pending: pending, last: i, length: prefix.length + 1, parent: prefix}
 }
 
-// Check returns porcupine's verdict, using only the options Steps, Poll, and ClientName. Every call to the model counts
-// as a step, whether or not the model accepts the operation. The verdict includes an Order unless it is undecided or
-// combines the results of several partitions.
+// Check returns porcupine's verdict, using only the options Steps, Poll, ClientName, and SeparateKeys. Every call to
+// the model counts as a step, whether or not the model accepts the operation. The verdict includes an Order unless it
+// is undecided or combines the results of several partitions.
 func (c *Checker) Check(opts linearize.Options) linearize.Verdict {
 	v := c.counts
 	if v.Err != nil {
@@ -239,6 +265,18 @@ func (c *Checker) Check(opts linearize.Options) linearize.Verdict {
 
 	c.checkPartitions(&v)
 	v.Steps = c.budget.Steps
+	if v.Result != linearize.Linearizable || c.joined == nil || opts.SeparateKeys {
+		return v
+	}
+
+	counts := c.counts
+	*c = *c.joined()
+	c.counts = counts
+	if v = c.Check(opts); v.Result == linearize.Violation {
+		v.Rule = linearize.RuleClientOrder
+	} else if v.Result == linearize.Undecided {
+		v.Reason += ", although each key is linearizable on its own: use a finer clock, or --separate-keys"
+	}
 	return v
 }
 

@@ -272,6 +272,7 @@ func TestAgainstBruteForce(t *testing.T) {
 					}
 				}
 				check(joined, timesOrder)
+				check(joined, timesOrder, "--checker", porcupineChecker)
 				check(joined, "")
 				check(merged, "")
 				check(merged, linesOrder)
