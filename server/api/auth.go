@@ -77,7 +77,8 @@ func (s *service) guard(m method, a audience) method {
 				defer cancel()
 			}
 		}
-		if err = stream(withContext(call, ctx)); errors.Is(context.Cause(ctx), errTokenExpired) {
+		err = stream(withContext(call, ctx))
+		if errors.Is(context.Cause(ctx), errTokenExpired) {
 			return errTokenExpired
 		}
 		return m.wireError(err)
