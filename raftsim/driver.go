@@ -11,7 +11,7 @@ import (
 )
 
 // Driver edits the schedule of a running [World], adds clients to it, and limits its memory use. It's meant for tools
-// built on the simulator, such as package timeline or a long-running server. Tests don't need it.
+// built on the simulator, such as the lab or a long-running server. Tests don't need it.
 type Driver struct{ world *World }
 
 // Driver returns the controls for editing the schedule, adding clients and bounding memory.
@@ -87,10 +87,3 @@ func (d Driver) Derive(update func(w *World, before any) any) { d.world.derive =
 
 // Derived returns the caller-defined value that is recomputed after each step (see Derive), or nil if there is none.
 func (d Driver) Derived() any { return d.world.derived }
-
-// StepCost estimates the CPU cost of the last step, in units of about 250 ns. It counts events and copied bytes instead
-// of measuring time, so the result is the same on every machine.
-func (d Driver) StepCost() int64 {
-	const bytesPerUnit = 64
-	return 1 + int64(len(d.world.events)) + d.world.copiedBytes/bytesPerUnit
-}

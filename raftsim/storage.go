@@ -94,7 +94,6 @@ func (w *World) saveSnapshot(h *host, save *replica.SnapshotJob) {
 	file.Grow(len(w.lastSnapshot) + len(w.lastSnapshot)/4)
 	size, checksum, _ := save.Encode(&file) // writing to memory can't fail
 	name := raft.Snapshot{Last: save.Last, Size: size, Checksum: checksum}
-	w.copiedBytes += int64(file.Len())
 
 	// Members usually save identical snapshots, so reuse the previous string to share its memory between their disks.
 	if text := file.String(); w.lastSnapshot != text {

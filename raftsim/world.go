@@ -88,11 +88,9 @@ type World struct {
 	ownsClients bool
 	// lastSnapshot is the most recently saved snapshot file, kept so that identical snapshots share memory.
 	lastSnapshot string
-	// copiedBytes is the size of the whole files that the last step read or wrote, for estimating its CPU cost.
-	copiedBytes int64
-	events      []trace.Event
-	hash        mix.Hash
-	violation   *trace.Violation
+	events       []trace.Event
+	hash         mix.Hash
+	violation    *trace.Violation
 	// halted is set if the run can't continue, even with Config.ContinueAfterViolation.
 	halted bool
 	// derive is an optional callback that updates w.derived, a caller-defined value, after each simulation step.
@@ -196,7 +194,6 @@ func (w *World) RunUntil(t unit.Time) {
 // Step runs the next event, if there is one.
 func (w *World) Step() {
 	w.events = w.events[:0]
-	w.copiedBytes = 0
 	if _, ok := w.NextStepTime(); !ok {
 		return
 	}
