@@ -40,7 +40,7 @@ func main() {
 		os.Exit(130)
 	default:
 		fmt.Fprintln(os.Stderr, "grade:", escape.Terminal(err.Error()))
-		os.Exit(1)
+		os.Exit(5) // as in castaway, 1 would mean that a check has failed
 	}
 }
 
