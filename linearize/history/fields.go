@@ -12,7 +12,7 @@ import (
 // misspelled value would otherwise be ignored.
 var (
 	lineFields = []string{
-		"type", "client", "process", "request", "response", "error", "f", "key", "value", "result",
+		"type", "client", "process", "request", "response", "error", "f", "key", "value", "result", "time",
 		"op", "call", "return", "outcome", "model", "from", "to", "label", "index", "revision",
 	}
 	// harmlessFields say where an operation ran or why it ended, which no model depends on.

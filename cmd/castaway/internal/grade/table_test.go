@@ -232,6 +232,16 @@ func TestCellThatEqualsAHeading(t *testing.T) {
 	checkVerdicts(t, mustGrade(t, "2", path), "a@x.edu yes", "b@x.edu missing")
 }
 
+func TestSameIDInTwoSections(t *testing.T) {
+	path := writeTable(t, "Section,ID,Link\nmorning,1,WIN\nevening,1,LOSE\nevening,2,WIN")
+	checkVerdicts(t, mustGrade(t, "2", path), "1 review", "2 yes")
+}
+
+func TestTransactionWithoutItsName(t *testing.T) {
+	path := writeTable(t, "ID,Answer\nanna,then put n $v+1\nben,I gave up")
+	checkVerdicts(t, mustGrade(t, "counter", "--answer-column", "Answer", path), "anna review", "ben missing")
+}
+
 func TestOtherExportsAreRefused(t *testing.T) {
 	for name, c := range map[string]struct{ text, wantErr string }{
 		"a.html": {"<table><tr><th>ID<th>Link<tr><td>anna</td><td>WIN</td><tr><td>ben</td></table>", "as a CSV file"},

@@ -50,6 +50,7 @@ report directory from etcd's robustness tests. Without FILE, or with "-", the
 history is read from standard input. To try it out, name an example instead of
 a file: ` + english.Alternatives(ExampleNames()) + `.
 
+Each FILE is checked by itself, so join the logs of several clients first.
 The checker never silently drops a field that could matter: it either uses the
 field, refuses the file, or tells you what it assumed.
 

@@ -76,8 +76,8 @@ func (o *repairOptions) repair(dir string, stdin io.Reader, stdout io.Writer) (e
 
 	r.DropAuth = o.dropAuth
 	if r.LosesAuth && !r.DropAuth {
-		return fmt.Errorf("%w, so nothing was changed: restore a backup, or add --drop-auth and "+
-			"enable authentication again before anybody else can connect", server.ErrLosesAuth)
+		return fmt.Errorf("%w, so nothing was changed: restore a backup, or add --drop-auth, then "+
+			"recreate the users and enable authentication before anybody else can connect", server.ErrLosesAuth)
 	}
 
 	if !o.yes {

@@ -29,7 +29,7 @@ var (
 	StatementPattern = LazyRegexp(`(?i)rule[\t\p{Zs}]+(` + anyRuleName + `)\b:?`)
 
 	// answerHintPattern matches what might be one of those answers, even if it's mangled.
-	answerHintPattern = LazyRegexp(`(?i)castaway[\s\p{Zs}]+[0-9]|txn[\s\p{Zs}]+\w|(?m:^)\W*choose\s` +
+	answerHintPattern = LazyRegexp(`(?i)castaway[\s\p{Zs}]+[0-9]|(txn|then put)[\s\p{Zs}]+\S|(?m:^)\W*choose\s` +
 		`|rule[\s\p{Zs}]+(` + anyRuleName + `)|(` + anyRuleName + `)\s*[:=]|[<>=]=|\w > \w`)
 )
 

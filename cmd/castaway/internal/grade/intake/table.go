@@ -136,6 +136,9 @@ func (c *Class) addRows(t *table, path string, isOneOfSeveral bool) {
 	}
 }
 
+// personalHeading matches the headings of columns in which one student's rows should agree.
+var personalHeading = LazyRegexp(`name|mail|section`)
+
 // part returns a student's row as a part of their submission.
 func (t *table) part(r row, place string) part {
 	p := part{place: place, person: map[string]string{}}
@@ -146,8 +149,7 @@ func (t *table) part(r row, place string) part {
 
 	for column, cell := range joined.cells {
 		heading := strings.ToLower(t.header.at(column))
-		isPersonal := strings.Contains(heading, "name") || strings.Contains(heading, "mail")
-		if isPersonal && cell != "" && !slices.Contains(t.answerColumns, column) {
+		if personalHeading().MatchString(heading) && cell != "" && !slices.Contains(t.answerColumns, column) {
 			p.person[heading] = idKey(cell)
 		}
 		if t.enclosesRow(r, column) {
