@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -37,8 +38,11 @@ everything that needs a healthy cluster.`,
 			if err := sendCommand(cmd.Context(), "suspend-faults"); err != nil {
 				return err
 			}
-			err := repeatCheck(cmd.Context(), check, limit)
-			return cli.Failure(errors.Join(err, sendCommand(cmd.Context(), "resume-faults")))
+
+			ctx := cmd.Context()
+			cli.SetGracefulShutdown(true) // the faults must also start again if a test framework ends this command
+			err := cmp.Or(repeatCheck(ctx, check, limit), context.Cause(ctx))
+			return cli.Failure(errors.Join(err, sendCommand(context.WithoutCancel(ctx), "resume-faults")))
 		},
 		DisableFlagsInUseLine: true,
 	}
@@ -75,6 +79,8 @@ func repeatCheck(ctx context.Context, check []string, limit time.Duration) error
 		cancel()
 
 		switch {
+		case ctx.Err() != nil:
+			return nil // the caller reports the signal
 		case errors.Is(err, context.DeadlineExceeded):
 			failure = "a timeout"
 		case err != nil || failure == "":

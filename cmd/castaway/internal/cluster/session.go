@@ -47,9 +47,7 @@ type session struct {
 	commands chan struct{}
 	// rounds counts how often the random faults have started again.
 	rounds int
-	// suspensions counts the commands suspend-faults that still lack their resume-faults, and shouldResume is set if
-	// one of them has ended the random faults.
-	suspensions  int
+	// shouldResume is set while suspend-faults keeps the random faults off.
 	shouldResume bool
 	// invalid is the error of the first invalid command, or nil.
 	invalid error
@@ -202,13 +200,11 @@ func (s *session) execute(command string) (output string, err error) {
 		s.cluster.EndTransientFaults()
 		return "", nil
 	case "suspend-faults":
-		s.suspensions++
 		s.shouldResume = s.shouldResume || s.cluster.IsInjecting()
 		s.cluster.EndTransientFaults()
 		return "", nil
 	case "resume-faults":
-		s.suspensions = max(0, s.suspensions-1)
-		if s.suspensions == 0 && s.shouldResume {
+		if s.shouldResume {
 			s.restartFaults()
 		}
 		return "", nil

@@ -303,8 +303,7 @@ func TestResumeFaults(t *testing.T) {
 		resumes        bool
 	}{
 		{"--seed 1", "suspend-faults resume-faults", true},
-		{"--seed 1", "suspend-faults suspend-faults resume-faults", false},
-		{"--seed 1", "suspend-faults suspend-faults resume-faults resume-faults", true},
+		{"--seed 1", "suspend-faults suspend-faults resume-faults", true}, // the first sender was killed
 		{"--seed 1", "end-faults suspend-faults resume-faults", false},
 		{"--seed 1", "suspend-faults end-faults resume-faults", false},
 		{"", "suspend-faults resume-faults", false},
