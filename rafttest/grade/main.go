@@ -26,6 +26,9 @@ import (
 // errUsage means that the arguments are invalid, and that the usage has been printed.
 var errUsage = errors.New("invalid arguments")
 
+// inputError is a problem with the submissions or the files that the flags name.
+type inputError struct{ error }
+
 func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	context.AfterFunc(ctx, stop) // the second signal ends the process
@@ -40,6 +43,9 @@ func main() {
 		os.Exit(130)
 	default:
 		fmt.Fprintln(os.Stderr, "grade:", escape.Terminal(err.Error()))
+		if errors.As(err, new(inputError)) {
+			os.Exit(2)
+		}
 		os.Exit(5) // as in castaway, 1 would mean that a check has failed
 	}
 }
@@ -91,7 +97,7 @@ func run(ctx context.Context, args []string, stdout io.Writer) error {
 
 	submissions, err := listSubmissions(flags.Args())
 	if err != nil {
-		return err
+		return inputError{err}
 	}
 	var s *sandbox
 	if !o.noIsolation {
@@ -102,7 +108,7 @@ func run(ctx context.Context, args []string, stdout io.Writer) error {
 
 	g, err := newGrader(o, stdout)
 	if err != nil {
-		return err
+		return inputError{err}
 	}
 	g.sandbox = s
 	if err := checkToolchain(ctx, s); err != nil {

@@ -61,7 +61,9 @@ func (w workspace) command(ctx context.Context, args ...string) *exec.Cmd {
 func (w workspace) downloadCommand(ctx context.Context, args ...string) *exec.Cmd {
 	// With -buildvcs, git would obey a student's .git/config. With "direct", a student could choose a host to contact.
 	cmd := w.hostCommand(ctx, append([]string{"list", "-deps", "-test", "-buildvcs=false"}, args...)...)
-	cmd.Env = append(cmd.Env, "GOPROXY="+strings.TrimSuffix(w.sandbox.goEnv["GOPROXY"], ",direct"))
+	proxies := strings.FieldsFunc(w.sandbox.goEnv["GOPROXY"], func(r rune) bool { return r == ',' || r == '|' })
+	proxies = slices.DeleteFunc(proxies, func(proxy string) bool { return strings.TrimSpace(proxy) == "direct" })
+	cmd.Env = append(cmd.Env, "GOPROXY="+strings.Join(append(proxies, "off"), ","))
 	return cmd
 }
 
