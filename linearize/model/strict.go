@@ -12,9 +12,9 @@ import (
 // changedSet is the result of an add or a remove in the strict reading: whether it changed the set.
 type changedSet bool
 
-// mayMeanEmpty matches the errors of a dequeue or pop that might have found nothing, as opposed to not having run.
-// The last two stand for a missing message.
-var mayMeanEmpty = regexp.MustCompile(`(?i)empty|no.?such.?element|^(exhausted|not.?found|nil|failed|refused)$`)
+// neverRan matches the errors of a dequeue or pop that didn't reach the data. Any other might mean that it found nothing,
+// so an unfamiliar wording leads to a question instead of a pass.
+var neverRan = regexp.MustCompile(`(?i)connect|timed?.?out|unavailable|leader`)
 
 // ReadStrictly interprets the responses that might say more than whether an operation took effect: a boolean from a
 // set's add or remove, and a dequeue or pop that failed. It returns a copy of entries in which they do, and a clause
@@ -30,7 +30,7 @@ func (n Named) ReadStrictly(entries []history.Entry) (strict []history.Entry, me
 		case n.Name == "set" && e.F != "contains" && isBoolean && (e.HasResultField || e.Value != e.Result):
 			e.Result = changedSet(hasChanged)
 			meaning = "true from add or remove means that the set changed"
-		case isFailedRemoval && mayMeanEmpty.MatchString(fmt.Sprint(e.Err)):
+		case isFailedRemoval && !neverRan.MatchString(fmt.Sprint(e.Err)):
 			e.Outcome, e.Value, e.Err = linearize.Completed, nil, nil
 			meaning = "a " + e.F + " that failed without another cause found the " + n.Name + " empty"
 		default:

@@ -67,12 +67,18 @@ func (c *fileChecker) checkEntries(f *findings) error {
 	return err
 }
 
-// hasStoppedClock reports whether entries come from several clients but were all called and answered at the same time.
+// hasStoppedClock reports whether the answered entries come from several clients but all have the same times.
 func hasStoppedClock(entries []history.Entry) bool {
+	var first *history.Entry
 	hasSeveralClients := false
 	for i := range entries {
-		e, first := &entries[i], &entries[0]
-		if e.Call != first.Call || (e.Outcome != linearize.Unknown && e.Return != first.Call) {
+		e := &entries[i]
+		if e.Outcome == linearize.Unknown {
+			continue
+		}
+
+		first = cmp.Or(first, e)
+		if e.Call != first.Call || e.Return != first.Call {
 			return false
 		}
 		hasSeveralClients = hasSeveralClients || e.Client != first.Client
