@@ -1,6 +1,7 @@
 package fuzz
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -71,6 +72,7 @@ func Parse(text string) (Case, error) {
 func (c *Case) WithBugApplied() Case {
 	p := c.Clone()
 	p.Config.Monitor = monitor.New
+	p.Config.Bug = cmp.Or(c.Bug, c.Config.Bug) // an unknown name makes the configuration invalid
 	if b, ok := bugs.Find(c.Bug); ok {
 		b.Apply(&p.Config)
 	}

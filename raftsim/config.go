@@ -54,7 +54,8 @@ type Config struct {
 	// Options selects the optional parts of Raft. Start from raft.EtcdOptions() or raft.PaperOptions().
 	Options raft.Options
 	Rules   Rules
-	// Bug names the known bug that was injected into Rules, if any, so that a saved run can reproduce it.
+	// Bug names the bug that [Config.Inject] has injected, if any, so that a saved run can reproduce it. Setting it
+	// yourself is an error. To inject a known bug by name, use simtest.Bug or a scenario's `bug` statement.
 	Bug string
 	// Batch is the maximum number of entries in one message, from 1 to MaxBatch.
 	Batch int
@@ -113,6 +114,15 @@ type Rules struct {
 	Watch   watch.Rules
 	Client  ClientRules
 	Host    HostRules
+
+	// bug is the name that was passed to Config.Inject. It's kept here so that replacing the rules also removes it.
+	bug string
+}
+
+// Inject calls breakRules, which should replace one of c.Rules, and sets c.Bug to name.
+func (c *Config) Inject(name string, breakRules func(*Config)) {
+	breakRules(c)
+	c.Bug, c.Rules.bug = name, name
 }
 
 // StandardRules returns the correct implementation of every function in Rules, with no bug injected.
@@ -209,6 +219,9 @@ func DefaultConfig(members int) Config {
 
 // Validate returns an error that names the first invalid field.
 func (c *Config) Validate() error {
+	if c.Bug != "" && c.Bug != c.Rules.bug {
+		return fmt.Errorf("bug: setting Config.Bug to %q injects nothing: use simtest.Bug or a scenario's bug line", c.Bug)
+	}
 	if c.Members < 1 || c.Members > action.MaxMembers {
 		return fmt.Errorf("members: %d is not between 1 and %d", c.Members, action.MaxMembers)
 	}

@@ -35,15 +35,14 @@ type Bug struct {
 // Apply injects the bug into c. It also disables package raft's internal assertions, which would often end the run
 // before the bug's consequences show.
 func (b *Bug) Apply(c *raftsim.Config) {
-	c.Bug = b.Name
 	c.SkipInvariants = true
 	if b.apply != nil {
-		b.apply(c)
+		c.Inject(b.Name, b.apply)
 		return
 	}
 
 	// This can't fail: Find has validated a user's statement, and a test validates those of the known bugs.
-	_ = InstallRules(c, b.Statement)
+	c.Inject(b.Name, func(c *raftsim.Config) { _ = InstallRules(c, b.Statement) })
 
 	// A user's own rule may make a member panic, or multiply messages without end.
 	isUserRule := rule.IsStatement(b.Name)

@@ -176,8 +176,8 @@ func bugNames() []string {
 // injectBug applies the bug named by the `bug` statement, if any, to s.config.
 func (s *Scenario) injectBug() {
 	if b, ok := bugs.Find(s.bug); ok {
+		b.Name = s.bug // keep an opaque alias
 		b.Apply(&s.config)
-		s.config.Bug = s.bug // keep an opaque alias
 	}
 }
 
