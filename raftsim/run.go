@@ -1,6 +1,7 @@
 package raftsim
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -39,12 +40,14 @@ func (w *World) Do(a action.Action) error {
 	// No action is due after a, which was scheduled last.
 	skips := slices.Clone(w.skips[before:])
 	markPartial(skips)
-	for _, s := range skips {
+	var err error
+	for i, s := range skips {
 		if s.Statement == w.statements && !s.IsPartial {
-			return fmt.Errorf("%w: %v", ErrSkipped, s)
+			w.skips[before+i].WasReturned = true
+			err = cmp.Or(err, fmt.Errorf("%w: %v", ErrSkipped, s))
 		}
 	}
-	return nil
+	return err
 }
 
 // Run advances the simulation by duration of virtual time, or until a violation ends the run.
@@ -95,8 +98,12 @@ func (w *World) Send(client string, member action.Target, request kv.Request) (k
 	if number >= w.record.NumOps() || !w.record.Op(number).Ended {
 		return nil, ErrRunEnded
 	}
+	return w.Result(number)
+}
 
-	op := w.record.Op(number)
+// Result returns what [World.Send] would for the finished operation with the given index in the history.
+func (w *World) Result(index int) (kv.Response, error) {
+	op := w.record.Op(index)
 	switch op.Outcome {
 	case linearize.Completed:
 		return op.Response, nil

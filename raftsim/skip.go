@@ -26,6 +26,8 @@ type Skip struct {
 	IsPartial bool
 	// IsWaiting is set if the action could still take effect in a longer run.
 	IsWaiting bool
+	// WasReturned is set if [World.Do] has already reported the skip by returning [ErrSkipped].
+	WasReturned bool
 	// Event is the trace event that reported the skip. It's nil if the action waited for an event that never came.
 	Event *trace.Event
 	// Reason describes what happened and why, as in "this was skipped because there is no running leader".

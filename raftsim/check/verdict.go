@@ -39,10 +39,13 @@ type Verdict struct {
 	Commands linearize.Verdict
 	// Excuses maps a violated property of the history to the earlier fault that can explain the violation, if any.
 	Excuses map[string]*raftsim.Excuse
+	// Missed lists the scheduled actions that were due but haven't happened, unless [raftsim.World.Do] has already
+	// returned an error for them. They don't affect Result.
+	Missed []raftsim.Skip
 }
 
 // Run checks w's history so far for linearizability and all other client guarantees, with the default limit on search
-// steps.
+// steps. It also reports the scheduled faults that were skipped.
 func Run(w *raftsim.World) Verdict { return RunWithOptions(w, linearize.Options{}) }
 
 // RunWithOptions is like [Run], with options for the linearizability checker.
@@ -51,6 +54,7 @@ func RunWithOptions(w *raftsim.World, options linearize.Options) Verdict {
 	for _, x := range Invariants(w) {
 		v.Add(w, x.Property, x.ViolatedAt)
 	}
+	v.Missed = slices.DeleteFunc(w.Skips(), func(s raftsim.Skip) bool { return s.IsPartial || s.WasReturned })
 	return v
 }
 
@@ -180,9 +184,10 @@ func CoverageOf(op *record.Op) (c linearize.Coverage) {
 }
 
 // Err returns nil if the run is linearizable and violates no property, and otherwise an error with the reason. It also
-// returns an error if the checker gave up without a verdict. To learn what the run left unchecked, use [Judge].
+// returns an error if the checker gave up without a verdict, or if a scheduled fault never happened. To learn what else
+// the run left unchecked, use [Judge].
 func (v Verdict) Err() error {
-	if v.Result == linearize.Linearizable {
+	if v.Result == linearize.Linearizable && len(v.Missed) == 0 {
 		return nil
 	}
 	return errors.New("raftsim: " + v.String())
@@ -212,5 +217,10 @@ func (v Verdict) String() string {
 	if reason := v.Reason(); reason != "" {
 		return text + ": " + reason
 	}
-	return v.Store.Coverage().Qualify(text)
+
+	text = v.Store.Coverage().Qualify(text)
+	for _, s := range v.Missed {
+		text += "; not tested: " + s.String()
+	}
+	return text
 }
