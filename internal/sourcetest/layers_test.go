@@ -33,6 +33,7 @@ var impure = []string{
 	"internal/seedtest/gotest",
 	"kv/naive",
 	"kv/requesttest",
+	"linearize/crosscheck/picture",
 	"linearize/internal/kvtest",
 	"raftsim/internal/simtestutil",
 }

@@ -20,5 +20,5 @@
 // [RunUntil] can confirm. Both identify a point in the run by its logical time, a counter that orders all calls,
 // returns, and watch events.
 //
-// For a second opinion, [CrossCheck] passes the history to porcupine, and [WriteHistory] exports it.
+// For a second opinion, [CrossCheckAll] passes the history to porcupine, and [WriteHistory] exports it.
 package check
