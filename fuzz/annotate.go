@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/castaway-kv/castaway/internal/text/escape"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
@@ -45,7 +46,7 @@ func formatComment(notes []string) string {
 	if len(notes) > limit {
 		notes = slices.Concat(notes[:limit/2], []string{"…"}, notes[len(notes)-limit/2:])
 	}
-	return strings.Join(notes, "; ")
+	return escape.Line(strings.Join(notes, "; "))
 }
 
 // annotations holds the notes that Case.Annotated adds to a scenario: what happened before the first action, after

@@ -18,23 +18,33 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/trace"
 )
 
-// checkRun checks the finished run w: Raft's invariants and the client history, and then the user's checks.
+// checkRun checks the finished run w: Raft's invariants and the client history, with both checkers, and then the user's
+// checks.
 func checkRun(w *raftsim.World, checks []func(*raftsim.World) error) check.Facts {
-	v := check.Run(w)
-	for _, checkFn := range checks {
-		if v.Result == linearize.Linearizable {
-			addUserCheck(w, &v, checkFn)
-		}
+	facts := check.Gather(w, check.Run(w))
+	facts.CrossCheck = check.CrossCheckAll(w, &facts.Verdict)
+	if facts.Result == linearize.Linearizable {
+		addUserChecks(w, &facts, checks)
 	}
-	return check.Gather(w, v)
+	return facts
 }
 
-// addUserCheck adds the result of checkFn to v.
-func addUserCheck(w *raftsim.World, v *check.Verdict, checkFn func(*raftsim.World) error) {
-	if err := checkFn(w); err != nil {
-		name := linearize.PropertyName(funcName(checkFn))
-		v.Add(w, linearize.Property{Name: name, Result: linearize.Violated, Reason: err.Error()}, math.MaxInt64)
+// addUserChecks adds the first of checks that fails to facts.
+func addUserChecks(w *raftsim.World, facts *check.Facts, checks []func(*raftsim.World) error) {
+	if violated := runUserChecks(w, checks); violated != nil {
+		facts.Add(w, *violated, math.MaxInt64)
 	}
+}
+
+// runUserChecks returns the first of checks that fails, or nil.
+func runUserChecks(w *raftsim.World, checks []func(*raftsim.World) error) *linearize.Property {
+	for _, checkFn := range checks {
+		if err := checkFn(w); err != nil {
+			name := linearize.PropertyName(funcName(checkFn))
+			return &linearize.Property{Name: name, Result: linearize.Violated, Reason: err.Error()}
+		}
+	}
+	return nil
 }
 
 // funcName returns the name of a function without its package.
@@ -57,7 +67,8 @@ func simulate(c *fuzz.Case, p *probe) (w *raftsim.World, err error) {
 		}
 	}()
 
-	config := c.Config
+	config := c.WithBugApplied().Config
+	config.Monitor = nil
 	config.Machine = p.wrap(config.Machine)
 	if w, err = raftsim.New(config); err != nil {
 		return nil, err
@@ -79,6 +90,8 @@ func hasSent(w *raftsim.World, isQuery bool) bool {
 	return false
 }
 
+var errNoMachine = errors.New("a client sends a kv.CommandRequest, but Config.Machine is not set")
+
 // lacksMachine reports whether a client of w has sent a command, although there is no state machine to execute it.
 func lacksMachine(w *raftsim.World) bool {
 	return w.Config().Machine == nil && (hasSent(w, false) || hasSent(w, true))
@@ -90,11 +103,11 @@ func (r *runner) describeDivergence(seed uint64) string {
 	const attempts = 20
 	for range attempts {
 		c, again := r.newCase(seed), r.newCase(seed)
-		left, err := raftsim.New(c.Config)
+		left, err := raftsim.New(c.WithBugApplied().Config)
 		if err != nil {
 			return err.Error()
 		}
-		right, err := raftsim.New(again.Config)
+		right, err := raftsim.New(again.WithBugApplied().Config)
 		if err != nil {
 			return err.Error()
 		}

@@ -3,68 +3,115 @@ package simtest
 import (
 	"bytes"
 	"fmt"
-	"math"
 	"strings"
 
 	"github.com/castaway-kv/castaway/fuzz"
+	"github.com/castaway-kv/castaway/internal/seedtest/gotest"
+	"github.com/castaway-kv/castaway/internal/syntax"
+	"github.com/castaway-kv/castaway/linearize"
+	"github.com/castaway-kv/castaway/linearize/crosscheck"
+	"github.com/castaway-kv/castaway/linearize/crosscheck/picture"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/check"
 	"github.com/castaway-kv/castaway/raftsim/runpage"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 )
 
-// shrunkFailure is a minimized run that violates a property.
-type shrunkFailure struct {
-	outcome fuzz.Outcome
-	// steps is the run as annotated scenario text.
-	steps string
-	// traceTail holds the last lines of the trace.
-	traceTail []string
-	evidence  []trace.Table
-	html      []byte
+// smallestRun is the heading of a report about a shrunk run.
+const smallestRun = "The smallest failing run found"
+
+// reportShrunk shrinks c, which has failed with outcome o, and reports the result.
+func reportShrunk(t TB, c *fuzz.Case, o fuzz.Outcome) {
+	s := shrinkCase(c, o)
+	violation := &runpage.Violation{Property: s.Outcome.Property, Detail: s.Outcome.Detail, Excuse: s.Outcome.Excuse}
+	report(t, smallestRun, &s.Best, s.Best.Annotated(), violation)
 }
 
-// explainFailure shrinks a failing case, and replays the result to record its trace and HTML report.
-func explainFailure(c *fuzz.Case, o fuzz.Outcome) *shrunkFailure {
-	s := shrinkCase(c, o)
-	_, steps, _ := strings.Cut(s.Best.Annotated(), "\n") // the first line is only the language's version
-	f := &shrunkFailure{outcome: s.Outcome, steps: steps}
-
-	w, err := raftsim.New(s.Best.Config)
-	if err != nil {
-		panic(err) // the shrinker has already run this configuration
-	}
+// report prints a failed run, c, and saves the files that explain it. text is the run as a scenario, which may contain
+// the names of Go types. violation is nil if an assertion of the test has failed.
+func report(t TB, heading string, c *fuzz.Case, text string, violation *runpage.Violation) {
 	recorder := runpage.New()
-	for w.Steps() < s.Outcome.Events && w.HasStepBy(math.MaxInt64) {
-		w.Step()
-		recorder.Observe(w)
-		for i := range w.Events() {
-			if line, ok := scenario.FormatEvent(&w.Events()[i]); ok {
-				f.traceTail = append(f.traceTail, strings.TrimPrefix(line, "   "))
+	w, lastEvents := replay(c, recorder)
+	page := runpage.Page{Title: t.Name(), Violation: violation}
+
+	// Writing a page to a buffer can't fail.
+	var html bytes.Buffer
+	s, result := replayScenario(text, w)
+	if s != nil {
+		heading += " (hash " + result.Hash() + ")"
+		_ = recorder.HTML(&html, page, s, result)
+	} else {
+		_, text, _ = strings.Cut(text, "\n") // without the version line, it doesn't pose as a scenario
+		page.Steps = text
+		_ = recorder.WorldHTML(&html, page, w)
+	}
+
+	var out strings.Builder
+	fmt.Fprintf(&out, "%s:\n%s\n", heading, indent(strings.TrimSuffix(text, "\n")))
+	fmt.Fprintf(&out, "Its last events:\n%s\n", indent(strings.Join(lastEvents, "\n")))
+	out.WriteString(trace.FormatTables(w.Evidence(), ""))
+
+	// The page comes first, because the first report goes to the file that -castaway.report names.
+	fmt.Fprintln(&out, "HTML report:", gotest.SaveReport(t, ".html", html.Bytes()))
+	if drawing := drawViolation(w); drawing != nil {
+		fmt.Fprintln(&out, "Porcupine's visualization:", gotest.SaveReport(t, ".porcupine.html", drawing))
+	}
+	if s != nil {
+		file := syntax.ShellQuote(gotest.SaveReport(t, ".scenario", []byte(text)))
+		fmt.Fprintf(&out, "To replay it: castaway run %s\nTo watch it: castaway play %[1]s\n", file)
+	}
+	_, _ = fmt.Fprintln(t.Output(), indent(strings.TrimSuffix(out.String(), "\n")))
+}
+
+// replay runs c again for recorder, and returns its end and the last lines of its trace.
+func replay(c *fuzz.Case, recorder *runpage.Recorder) (w *raftsim.World, lastEvents []string) {
+	const maxEvents = 12
+	w = c.Replay(func(w *raftsim.World) {
+		for w.HasStepBy(c.Length) {
+			w.Step()
+			recorder.Observe(w)
+			for i := range w.Events() {
+				if line, ok := scenario.FormatEvent(&w.Events()[i]); ok {
+					lastEvents = append(lastEvents, strings.TrimPrefix(line, "   "))
+				}
 			}
 		}
-	}
-	const maxTailLines = 12
-	f.traceTail = f.traceTail[max(0, len(f.traceTail)-maxTailLines):]
-	f.evidence = w.Evidence()
-
-	var page bytes.Buffer
-	err = recorder.WorldHTML(&page, runpage.Page{
-		Title: o.Property, Steps: f.steps,
-		Violation: &runpage.Violation{Property: o.Property, Detail: f.outcome.Detail},
-	}, w)
-	if err != nil {
-		panic(err) // writing to a bytes.Buffer can't fail
-	}
-	f.html = page.Bytes()
-	return f
+	})
+	return w, lastEvents[max(0, len(lastEvents)-maxEvents):]
 }
 
-// String formats the failure for the test's output.
-func (f *shrunkFailure) String() string {
-	text := fmt.Sprintf("The smallest failing run found:\n%s\nIts last events:\n%s",
-		indent(strings.TrimSuffix(f.steps, "\n")), indent(strings.Join(f.traceTail, "\n")))
-	return strings.TrimSuffix(text+"\n"+trace.FormatTables(f.evidence, ""), "\n")
+// replayScenario runs text. It returns nil unless that reproduces w, which a run with the user's own code prevents.
+func replayScenario(text string, w *raftsim.World) (*scenario.Scenario, *scenario.Result) {
+	s, err := scenario.ParseLong(text)
+	if err != nil {
+		return nil, nil
+	}
+	result, err := scenario.Run(s, scenario.Options{})
+	if err != nil || result.World.Hash() != w.Hash() {
+		return nil, nil
+	}
+	return s, result
+}
+
+// drawViolation returns porcupine's visualization of w's history if either checker finds that it isn't linearizable.
+// It returns nil otherwise, or if porcupine has no verdict.
+func drawViolation(w *raftsim.World) []byte {
+	v := check.Run(w)
+	draw := func(c *crosscheck.Checker, history linearize.History, own linearize.Result) []byte {
+		if c.Compare(own).Porcupine.Result != linearize.Violation && own != linearize.Violation {
+			return nil
+		}
+		page, _ := picture.Draw(c, func(op int) string { return w.Config().Clients[history[op].Client].Name })
+		return page
+	}
+
+	store := check.StoreHistory(v.History)
+	page := draw(crosscheck.ForStore(store), store, v.Store.Result)
+	if page == nil && check.HasCommandLog(&v) {
+		page = draw(check.CommandCrossChecker(w), v.History, v.Commands.Result)
+	}
+	return page
 }
 
 // indent prefixes every line of text with spaces.

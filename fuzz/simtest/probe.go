@@ -63,7 +63,7 @@ func observe(f func(), onAbort func(panicValue any, frames string)) {
 }
 
 // userCaller matches the functions of this package through which the user's code is called.
-var userCaller = regexp.MustCompile(`/simtest\.(probed\.|\(\*runner\)\.|simulate$|addUserCheck$)`)
+var userCaller = regexp.MustCompile(`/simtest\.(probed\.|\(\*runner\)\.|\(\*Cluster\)\.Go\.|simulate$|runUserChecks$)`)
 
 // formatUserFrames lists the frames between a panic or runtime.Goexit and the nearest userCaller.
 func formatUserFrames() string {

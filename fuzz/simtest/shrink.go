@@ -17,10 +17,11 @@ import (
 // checkFn still returns an error. Print the result with [fuzz.Case.String] or [fuzz.Case.Annotated]. Shrink returns an
 // error if config is invalid, or if the original run does not fail.
 func Shrink(config raftsim.Config, maxDuration unit.Time, checkFn func(*raftsim.World) error) (*fuzz.Case, error) {
-	c := fuzz.Case{Config: config, Length: maxDuration, Check: func(w *raftsim.World) (facts check.Facts) {
-		addUserCheck(w, &facts.Verdict, checkFn)
+	c := fuzz.Case{Config: config, Length: maxDuration}
+	c.Check = func(w *raftsim.World) (facts check.Facts) {
+		addUserChecks(w, &facts, []func(*raftsim.World) error{checkFn})
 		return facts
-	}}
+	}
 	o, err := fuzz.Run(&c)
 	if err != nil {
 		return nil, err
@@ -43,7 +44,17 @@ func shrinkCase(c *fuzz.Case, o fuzz.Outcome) *shrink.Shrinker {
 		defer func() { _ = recover() }() // a check may panic on a run that lacks a client or member
 		return userCheck(w)
 	}
+
+	// The shrinker can do more with a case that is a plain scenario.
+	plain := fuzz.Case{Config: c.Config, Length: c.Length, Bug: c.Bug, CrossCheck: o.IsCastawayBug()}
+	if _, err := plain.Text(); err == nil {
+		if same, _ := fuzz.Run(&plain); same.Property == o.Property {
+			x, o = plain, same
+		}
+	}
+
 	s := shrink.New(&x, o)
+	s.RequireBug = x.Bug != "" && fuzz.PassesWithoutBug(&x)
 	s.Stop = func() bool { return s.Events >= maxShrinkEvents }
 	s.Run()
 	return s

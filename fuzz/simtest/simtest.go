@@ -1,399 +1,133 @@
-// Package simtest tests a replicated state machine or a client workload on a simulated Raft cluster, under random
-// faults. To test a program that uses etcd's client, use [github.com/castaway-kv/castaway/etcdtest] instead.
-//
-// Start with [Run], which simulates the cluster 100 times with different seeds. A seed is a number that determines all
-// of a run's faults and delays. When a run fails, Run shrinks it by removing everything the failure doesn't depend on,
-// then prints the remaining actions, the last events, and a command that reproduces it.
+// Package simtest tests a simulated Raft cluster under faults. Every run is deterministic, and both Castaway's own
+// checker and porcupine verify that its history is linearizable. To test a program that uses etcd's client, use
+// [github.com/castaway-kv/castaway/etcdtest] instead.
 //
 //	func TestCounter(t *testing.T) {
-//		simtest.Run(t, func(seed uint64) raftsim.Config {
-//			config := raftsim.DefaultConfig(3)
-//			config.Seed = seed
-//			config.Clients = []raftsim.Client{
-//				{Name: "ann", Timeout: unit.Second, Workload: &workload.CASCounter{Key: "n"}},
-//			}
-//			return config
-//		})
+//		simtest.Scenario(t, `
+//			members 5
+//			client A B C cas-counter n
+//			at 1s partition S1 S2
+//			at 2s heal
+//			at 3s crash leader
+//			run 5s
+//			expect increments n`)
 //	}
 //
-// [The guide] shows how to test your own state machines and workloads.
+// There are three ways to write a test, which [the guide] introduces in this order:
 //
-// [The guide]: https://github.com/castaway-kv/castaway/blob/main/docs/test/state-machines.md
+//   - [Scenario] runs a script with many seeds. A seed is a number that determines all random choices of a run.
+//   - [New] returns a cluster that you drive by calling its methods, either directly or through rapid.
+//   - [Run] tests your own state machine or workload under random faults.
+//
+// A failed test prints its run as a scenario, along with commands that replay it and show it in the playground.
+//
+// [the guide]: https://github.com/castaway-kv/castaway/blob/main/docs/test/simulated-cluster.md
 package simtest
 
 import (
-	"cmp"
-	"errors"
 	"fmt"
-	"maps"
 	"path/filepath"
 	"runtime"
-	"slices"
-	"strings"
-	"sync"
-	"sync/atomic"
-	"testing"
 
-	"github.com/castaway-kv/castaway/fuzz"
-	"github.com/castaway-kv/castaway/internal/english"
-	"github.com/castaway-kv/castaway/internal/mix"
-	"github.com/castaway-kv/castaway/internal/seedtest"
-	"github.com/castaway-kv/castaway/internal/seedtest/gotest"
+	"github.com/castaway-kv/castaway/internal/syntax"
 	"github.com/castaway-kv/castaway/raftsim"
-	"github.com/castaway-kv/castaway/raftsim/check"
+	"github.com/castaway-kv/castaway/raftsim/bugs"
+	"github.com/castaway-kv/castaway/raftsim/rule"
 )
 
-// Option configures Run.
-type Option func(*runner)
+// Option configures [Scenario], [New], or [Run]. An option that doesn't apply fails the test.
+type Option func(*settings)
 
-// Seeds makes [Run] test the seeds from 0 to n-1. The default is 100, or 10 with -short. The flag -castaway.seeds and
-// the environment variable CASTAWAY_SEEDS take precedence. [Many machines] describes other ways to select seeds.
+// settings holds the options of one test.
+type settings struct {
+	// seeds is nil unless the test chooses the number of runs.
+	seeds     *int
+	checks    []func(*raftsim.World) error
+	bugs      []string
+	configure []func(*raftsim.Config)
+}
+
+// Seeds makes [Scenario] or [Run] test the seeds from 0 to n-1. The default is 100, or 10 with -short. The flag
+// -castaway.seeds and the environment variable CASTAWAY_SEEDS take precedence. [Many machines] describes other ways to
+// select seeds.
 //
 // [Many machines]: https://github.com/castaway-kv/castaway/blob/main/docs/test/many-machines.md
-func Seeds(n int) Option { return func(r *runner) { r.seeds = n } }
+func Seeds(n int) Option { return func(s *settings) { s.seeds = &n } }
 
-// Check adds your own assertion. [Run] calls check at the end of each run, and the run fails if it returns an error.
-// The report uses the function's name as the name of the violated property, so prefer a named function.
+// Check adds your own assertion, which is called at the end of each run. The run fails if check returns an error. The
+// report uses the function's name as the name of the violated property, so prefer a named function.
 func Check(check func(*raftsim.World) error) Option {
-	return func(r *runner) { r.checks = append(r.checks, check) }
+	return func(s *settings) { s.checks = append(s.checks, check) }
 }
 
-// Run calls config for each seed and simulates the resulting cluster under faults. The runs are parallel subtests, and
-// Run waits for all of them. Because it calls config several times per seed, from several goroutines, config must
-// create new workloads and a new state machine each time.
+// Bug injects one of the [known bugs], such as "local-leader-read", so that you can see whether your test catches it.
+// It also accepts a challenge's code or a scenario's `rule` statement. Any other name fails the test.
 //
-// A run fails in these cases:
-//   - The cluster violates one of Raft's safety properties or doesn't recover from the faults.
-//   - The clients' history is not linearizable: a single copy of the data could not have given those responses.
-//   - A function passed to [Check] returns an error.
-//   - Two runs with the same seed differ.
-//
-// The test also fails if no run tested anything, or if a fault in Config.Schedule never happened in any run. A run
-// tests nothing if it has neither a Check nor a request with a response, or if it fails only because of a fault that
-// Raft is not designed to survive.
-//
-// # Faults
-//
-// If Config.Schedule is empty, Run injects random faults of all kinds for five seconds of virtual time. Then the
-// cluster must recover. In some runs, it must first do so while a minority of the members is still faulty.
-//
-// If you set Config.Schedule, end your faults with an action.Settle. Otherwise, Run ends them one second after the last
-// action. The workloads stop about a second later, unless you set Settle.DrainAfter.
-//
-// If Config.Network.Reorder is 0, three out of four runs reorder all messages.
-//
-// To exercise snapshots, Run gives Config.Snapshots.Every and Keep small values that vary by seed, unless you have
-// changed them from those of [raftsim.DefaultConfig].
-//
-// # State machines
-//
-// If Config.Machine is set, Run also replays the requests of each run on the state machine alone. The results must not
-// depend on the clock or on calls to Query, Save, Clone, and Restore. The test fails if one of the machine's methods
-// was never called, except that Run only prints a warning if no client sends a query.
-//
-// With a Config.Machine, some runs also have a phase before the random faults in which commands take effect long
-// after their clients have timed out.
-//
-// To vary the clock, each run starts a child process that executes your test up to this call to Run. If you call Run
-// in a loop, give each call its own subtest.
-func Run(t *testing.T, config func(seed uint64) raftsim.Config, options ...Option) {
+// [known bugs]: https://github.com/castaway-kv/castaway/blob/main/docs/learn/examples.md#known-bugs
+func Bug(name string) Option { return func(s *settings) { s.bugs = append(s.bugs, name) } }
+
+// Configure lets you change the configuration before [New] starts the cluster, for example to set the seed, a state
+// machine, or clients that run a workload in the background.
+func Configure(change func(*raftsim.Config)) Option {
+	return func(s *settings) { s.configure = append(s.configure, change) }
+}
+
+// readOptions applies options, and fails t if they're invalid. isOneRun is set for New.
+func readOptions(t TB, options []Option, isOneRun bool) (s settings) {
 	t.Helper()
-	_, file, line, _ := runtime.Caller(1)
-	r := &runner{
-		testName: t.Name(),
-		call:     gotest.IdentifyCall(t),
-		callSite: fmt.Sprintf("%s:%d", filepath.Base(file), line),
-		seeds:    gotest.DefaultSeeds(100),
-		config:   config,
-		calls:    map[string]int{},
-		gaps:     map[uint64][]check.Gap{},
-	}
 	for _, option := range options {
-		option(r)
+		option(&s)
 	}
-
-	if task := clockChild.Task; task != nil {
-		if task.Call == r.call {
-			r.serveClockTask(t, task)
-		}
-		return
-	}
-
-	r.suite = gotest.NewSuite[*seedtest.Outcome](t, r.seeds)
-	r.suite.KeepGoing = true // another seed may violate another property
-	var first sync.Once
-	gotest.RunSubtests(t, r.suite, func(t *testing.T, seed uint64) {
-		// One seed runs alone, so that a global map is reported before parallel writes to it end the process.
-		isFirst := false
-		first.Do(func() {
-			isFirst = true
-			r.testSeed(t, seed)
-		})
-		if !isFirst {
-			r.testSeed(t, seed)
-		}
-	})
-	r.summarize(t)
-}
-
-// runner holds the settings of one simulation test, and its results.
-type runner struct {
-	testName string
-	// call identifies this call of Run to a child process.
-	call string
-	// callSite is the file and line at which the user's test called Run. It is saved because failures are reported
-	// from other goroutines, where t.Helper can't find it.
-	callSite string
-	seeds    int
-	config   func(uint64) raftsim.Config
-	checks   []func(*raftsim.World) error
-
-	// The signature of a failure in suite is the violated property.
-	suite *seedtest.Suite[*seedtest.Outcome]
-	// reported is the set of properties whose violation has been printed.
-	reported sync.Map
-	// hasQueries is set once a client has sent a query to the user's state machine.
-	hasQueries atomic.Bool
-	// hasSettled is set once the cluster has recovered in some seed.
-	hasSettled atomic.Bool
-	// clockGap says why the clock was not checked, or is nil. It continues the sentence "the child process …".
-	clockGap atomic.Pointer[string]
-
-	mu sync.Mutex
-	// calls counts the calls of the user's state machine by method. It is empty if there is no such machine.
-	calls map[string]int
-	// gaps holds the checks that each seed hasn't made.
-	gaps map[uint64][]check.Gap
-}
-
-// testSeed runs checkSeed. It reports if seed can't be run, or if the user's code ends the goroutine.
-func (r *runner) testSeed(t *testing.T, seed uint64) {
-	if seed >= r.suite.End() {
-		t.Skip("another run ended the test")
-	}
-	p := &probe{calls: map[string]int{}}
-	defer r.addCalls(p)
-
-	var err error
-	observe(func() { err = r.checkSeed(t, seed, p) }, func(panicValue any, frames string) {
-		if panicValue == nil && !t.Skipped() {
-			r.abort(t, seed, cmp.Or(p.exit, "your code "+callsGoexit+frames))
-		}
-	})
-	if err != nil {
-		r.abort(t, seed, err.Error())
-	}
-}
-
-// checkSeed simulates seed, audits the state machine with the requests of that run, and then checks the cluster. It
-// returns an error if seed can't be run.
-func (r *runner) checkSeed(t *testing.T, seed uint64, p *probe) error {
-	w, err := simulate(new(r.newCase(seed)), p)
-	if err != nil {
-		return err
-	}
-	if lacksMachine(w) {
-		return errors.New("a client sends a kv.CommandRequest, but Config.Machine is not set")
-	}
-
-	if hasSent(w, true) {
-		r.hasQueries.Store(true)
-	}
-
-	memberFailure := p.lastFailure
-	if w.Config().Machine != nil && len(w.Excuses()) == 0 {
-		checkClock := func(script []step) (string, string) { return r.auditClockInChild(t, seed, script) }
-		if finding, detail := r.newAuditor(seed, p).audit(w, mix.NewSource(seed), checkClock); finding != "" {
-			r.suite.Stop() // other seeds would only add symptoms
-			r.addOutcome(t, seed, &fuzz.Outcome{Property: finding, Detail: detail}, nil)
-			r.fail(t, seed, finding+"\n"+detail)
-			return nil
-		}
-	}
-	return r.testCluster(t, seed, w, memberFailure)
-}
-
-// testCluster runs seed again with all checks, and compares it with the first run. memberFailure is the probe's
-// lastFailure after that run.
-func (r *runner) testCluster(t *testing.T, seed uint64, first *raftsim.World, memberFailure string) error {
-	c := r.newCase(seed)
-	var checks check.List
-	o, err := fuzz.RunWith(&c, fuzz.Options{OnChecks: func(l check.List) { checks = l }})
-	if err != nil {
-		return err
-	}
-	if o.Hash != first.Hash() {
-		r.suite.Stop()
-		o.Property = nondeterministic
-		o.Excuse = ""
-		o.Detail = r.describeDivergence(seed)
-		if v := first.Violation(); v != nil {
-			o.Detail += "\nIn the original run, " + v.Error()
-		}
-	}
-	r.addOutcome(t, seed, &o, checks)
 
 	switch {
-	case o.Property == nondeterministic, o.Undecided:
-		r.fail(t, seed, strings.TrimSpace(problemOf(&o)+": "+o.Detail+"\n"+memberFailure))
-	case problemOf(&o) == "":
-	default:
-		finding := fmt.Sprintf("%s (%s)", o.Detail, o.Property)
-		r.fail(t, seed, strings.TrimSpace(finding+"\n"+memberFailure))
-		if !testing.Verbose() { // go test holds the output back until the test ends
-			gotest.Announce(t, finding+"; shrinking the run")
+	case isOneRun && s.seeds != nil:
+		t.Fatalf("simtest: New performs one run, so it doesn't take Seeds: call it in rapid.Check to try many")
+	case !isOneRun && len(s.configure) > 0:
+		t.Fatalf("simtest: only New takes Configure: change the scenario or the configuration itself")
+	case len(s.bugs) > 1:
+		t.Fatalf("simtest: a run can have only one Bug: use a subtest for each")
+	case len(s.bugs) == 1:
+		if err := validateBug(s.bug()); err != nil {
+			t.Fatalf("simtest: %v", err)
 		}
-
-		f := explainFailure(&c, o)
-		report := gotest.SaveReport(t, ".html", f.html)
-		_, _ = fmt.Fprintln(t.Output(), indent(fmt.Sprintf("%v\nHTML report: %s", f, report)))
 	}
-	return nil
+	return s
 }
 
-// abort ends the test, because seed can't be run to its end. It may be called during runtime.Goexit, for which package
-// testing would end the process unless t.FailNow follows.
-func (r *runner) abort(t *testing.T, seed uint64, reason string) {
-	if !t.Failed() { // otherwise seed has its outcome, and was being shrunk
-		r.suite.Add(&seedtest.Outcome{Seed: seed, Verdict: seedtest.Invalid})
-	}
-	r.suite.Stop()
-	r.fail(t, seed, reason)
-	t.FailNow()
-}
-
-// addOutcome records the outcome of seed. It skips the rest of t if another seed has violated the same property.
-func (r *runner) addOutcome(t *testing.T, seed uint64, o *fuzz.Outcome, checks check.List) {
-	r.hasSettled.CompareAndSwap(false, o.Settled)
-	r.suite.Add(r.assess(seed, o, checks))
-	r.mu.Lock()
-	r.gaps[seed] = slices.DeleteFunc(checks, func(c check.Check) bool { return c.Kind != check.OfAction }).Gaps()
-	r.mu.Unlock()
-
-	problem := problemOf(o)
-	if _, isReported := r.reported.LoadOrStore(problem, nil); isReported && problem != "" {
-		t.Skipf("seed %d: %s: already reported for another seed", seed, problem)
-	}
-}
-
-// problemOf names what makes a seed fail, or returns "".
-func problemOf(o *fuzz.Outcome) string {
-	switch {
-	case o.Excuse != "":
+// bug returns the name of the bug to inject, or "".
+func (s *settings) bug() string {
+	if len(s.bugs) == 0 {
 		return ""
-	case o.Property == "" && o.Undecided:
-		return "undecided"
 	}
-	return o.Property
+	return s.bugs[0]
 }
 
-func (r *runner) addCalls(p *probe) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	for method, n := range p.calls {
-		r.calls[method] += n
+func validateBug(name string) error {
+	if rule.IsStatement(name) {
+		return bugs.InstallRules(new(raftsim.Config), name)
 	}
+	if _, ok := bugs.Find(name); ok {
+		return nil
+	}
+
+	var names []string
+	for _, b := range bugs.All() {
+		names = append(names, b.Name)
+	}
+	return syntax.UnknownWord("bug", name, names)
 }
 
-// fail fails t with message, and prints the command that reruns the test with only this seed.
-func (r *runner) fail(t *testing.T, seed uint64, message string) {
-	message += "\nTo reproduce: " + gotest.Command(r.testName, gotest.SeedFlag(seed))
-	_, _ = fmt.Fprintf(t.Output(), "%s: seed %d: %s\n", r.callSite, seed, strings.TrimSpace(indent(message)))
-	t.Fail()
+// position is a line in a Go file.
+type position struct {
+	file string
+	line int
 }
 
-// assess returns the verdict of a run.
-func (r *runner) assess(seed uint64, o *fuzz.Outcome, checks check.List) *seedtest.Outcome {
-	result := &seedtest.Outcome{Seed: seed, Verdict: seedtest.Passed}
-	switch {
-	case o.Excuse != "":
-		result.Raise(seedtest.Untested, o.Property+" is violated after a fault that no cluster survives: "+o.Excuse)
-	case o.Property != "":
-		result.Raise(seedtest.Failed, o.Detail, o.Property)
-	case o.Undecided:
-		result.Raise(seedtest.Undecided, o.Detail)
-	case len(r.checks) > 0: // they may need no requests
-	case o.Operations == 0:
-		result.Raise(seedtest.Untested, "no client sent a request")
-	case checks.Status() == check.NoVerdict:
-		result.Raise(seedtest.Untested, checks.Deciding().Summary)
-	}
-	return result
+// callSite returns the position from which the user's test has called the caller.
+func callSite() position {
+	_, file, line, _ := runtime.Caller(2)
+	return position{file, line}
 }
 
-// summarize logs how many runs have passed, or have violated each property.
-func (r *runner) summarize(t *testing.T) {
-	t.Helper()
-	if c := gotest.Conclude(t, "simtest", r.suite); c.Verdict == seedtest.Passed && r.reportGaps(t) {
-		r.reportPass(t, english.Count(len(c.Tested), "run"))
-	}
-
-	results := r.suite.Results()
-	violations := map[string]int{}
-	for _, o := range results {
-		if o.Verdict == seedtest.Failed {
-			// The signature of a failure is the violated property.
-			violations[o.Signature[0]]++
-		}
-	}
-	for _, property := range slices.Sorted(maps.Keys(violations)) {
-		t.Logf("%d of %d runs fail: %s", violations[property], len(results), property)
-	}
-}
-
-// reportGaps lists the faults of the test's schedule that didn't happen in some seeds. If one happened in none of them,
-// it fails t and returns false.
-func (r *runner) reportGaps(t *testing.T) (hasVerdict bool) {
-	t.Helper()
-	var tally check.Tally
-	for _, seed := range slices.Sorted(maps.Keys(r.gaps)) {
-		tally.Add(seed, r.gaps[seed])
-	}
-
-	for _, g := range tally.Groups {
-		gotest.Announce(t, "simtest: ?  "+g.String())
-	}
-	if g := tally.Missing(); g != nil {
-		t.Errorf("simtest: NO VERDICT, because one of your faults never happened: %s", g.Text)
-		return false
-	}
-	return true
-}
-
-// reportPass logs how often the runs have called each method of the state machine, and fails t if they missed one.
-// It warns of what could not be checked.
-func (r *runner) reportPass(t *testing.T, runs string) {
-	t.Helper()
-	const warning = "simtest: warning: Not checked: "
-	if !r.hasSettled.Load() {
-		gotest.Announce(t, warning+"liveness, because no run met its conditions; see docs/reference/faults.md.")
-	}
-	if len(r.calls) == 0 {
-		t.Logf("simtest: %s passed.", runs)
-		return
-	}
-
-	var counts, missed []string
-	for _, method := range methods {
-		counts = append(counts, method+" "+english.Number(r.calls[method]))
-		isRequired := method != "Query" || r.hasQueries.Load()
-		if isRequired && r.calls[method] == 0 {
-			missed = append(missed, method)
-		}
-	}
-	calls := "Calls: " + strings.Join(counts, ", ") + "."
-	if len(missed) > 0 {
-		t.Errorf("simtest: no pass, because nothing called %s in %s. %s\n"+
-			"Have a workload send kv.CommandRequests, some without Query: true, while the cluster can respond.",
-			english.Alternatives(missed), runs, calls)
-		return
-	}
-	t.Logf("simtest: %s passed. %s", runs, calls)
-
-	if !r.hasQueries.Load() {
-		gotest.Announce(t, warning+"Query, because no client sent a kv.CommandRequest with Query: true.")
-	}
-	if gap := r.clockGap.Load(); gap != nil {
-		gotest.Announce(t, warning+"dependence on the clock, because the child process that varies it "+*gap+".")
-	}
-}
+// String returns the position in the form with which go test begins a message.
+func (p position) String() string { return fmt.Sprintf("%s:%d", filepath.Base(p.file), p.line) }

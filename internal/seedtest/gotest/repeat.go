@@ -1,6 +1,7 @@
 package gotest
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"flag"
@@ -141,11 +142,14 @@ func inheritFlags(overrides []string) []string {
 // reportFileUsed is set once a report has been written to the file that -castaway.report names.
 var reportFileUsed atomic.Bool
 
+// Test is a *testing.T, or a substitute without artifacts of its own, such as rapid's T.
+type Test interface{ Name() string }
+
 // SaveReport writes a file that outlives the test. It returns text for the test's log: the file's name, or the error.
 //
 // The first report goes to the file that -castaway.report names. Otherwise a report gets a new file with the given
 // suffix: among the test's artifacts with go test -artifacts, or else in the directory for temporary files.
-func SaveReport(t testing.TB, suffix string, data []byte) string {
+func SaveReport(t Test, suffix string, data []byte) string {
 	file, err := createReport(t, suffix)
 	if err == nil {
 		_, err = file.Write(data)
@@ -171,13 +175,13 @@ func ArtifactRoot() string {
 
 // createReport creates the file for a failure report: the file that -castaway.report names, if it is still unused, or
 // else a new temporary file ending in suffix.
-func createReport(t testing.TB, suffix string) (*os.File, error) {
+func createReport(t Test, suffix string) (*os.File, error) {
 	if *reportFlag != "" && !reportFileUsed.Swap(true) {
 		return os.OpenFile(*reportFlag, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
 	}
-	dir := os.TempDir()
-	if ArtifactRoot() != "" {
-		dir = t.ArtifactDir()
+	dir := cmp.Or(ArtifactRoot(), os.TempDir())
+	if tb, ok := t.(testing.TB); ok && ArtifactRoot() != "" {
+		dir = tb.ArtifactDir()
 	}
 	name := escape.FileName(strings.ReplaceAll(t.Name(), "/", "-"))
 	return os.CreateTemp(dir, "castaway-"+name+"-*"+suffix)
