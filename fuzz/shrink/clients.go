@@ -274,3 +274,15 @@ func (s *Shrinker) simplifyRequests() {
 		}
 	}
 }
+
+// unwrapTransactions tries to replace each scheduled compare-and-swap with its write. Until then, none in a chain of
+// them can be removed, because the later ones compare its result.
+func (s *Shrinker) unwrapTransactions() {
+	for i, x := range s.Best.Config.Schedule {
+		a, _ := x.Action.(action.Invoke)
+		if txn, ok := a.Request.(kv.TxnRequest); ok && len(txn.Success) == 1 && s.holdsForAllRequests() {
+			a.Request = txn.Success[0]
+			s.trySameSeed(func(c *fuzz.Case) { c.Config.Schedule[i].Action = a })
+		}
+	}
+}

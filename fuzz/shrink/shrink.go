@@ -105,7 +105,7 @@ const targetLines = 6
 // at most five rounds.
 func (s *Shrinker) runPasses() {
 	passes := []func(){
-		s.shortenRun, s.removeActions, s.removeClients, s.removeMembers, s.removeActionPairs,
+		s.shortenRun, s.removeActions, s.unwrapTransactions, s.removeClients, s.removeMembers, s.removeActionPairs,
 		s.removeConfigWords, s.resetSettings, s.removePins, s.simplifyClients, s.simplifyActions,
 		s.removeIdleTime, s.roundTimes, s.shortenRun,
 	}
