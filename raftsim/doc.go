@@ -49,5 +49,5 @@
 //   - scenario: the text format of a run
 //
 // [fault model]: https://github.com/castaway-kv/castaway/blob/main/docs/reference/faults.md
-// [guide]: https://github.com/castaway-kv/castaway/blob/main/docs/test/state-machines.md
+// [guide]: https://github.com/castaway-kv/castaway/blob/main/docs/test/simulated-cluster.md
 package raftsim

@@ -6,7 +6,9 @@ import "testing"
 // It is not declared beside the examples, because pkg.go.dev would then offer to run them with a nil *testing.T.
 var exampleT *testing.T
 
-func TestExampleRun(t *testing.T) {
+func TestExamples(t *testing.T) {
 	exampleT = t
+	ExampleScenario()
+	ExampleNew()
 	ExampleRun()
 }

@@ -30,12 +30,14 @@ type series struct {
 	gaps map[uint64][]check.Gap
 	// porcupineVerdicts counts the runs in which porcupine has decided a history with at least one operation.
 	porcupineVerdicts int
+	// hasPorcupineGivenUp is set if it has left a history undecided.
+	hasPorcupineGivenUp bool
 }
 
 // These are warnings about a test that passes.
 const (
 	notChecked       = "simtest: warning: Not checked: "
-	porcupineWarning = notChecked + "porcupine's second opinion, because every history was empty or too hard for it."
+	porcupineWarning = notChecked + "porcupine's second opinion, because it reached no verdict within its limits."
 )
 
 // newSuite selects the seeds.
@@ -62,6 +64,9 @@ func (s *series) add(o *seedtest.Outcome, gaps []check.Gap, porcupine crosscheck
 	if hasVerdict(porcupine) {
 		s.porcupineVerdicts++
 	}
+	if porcupine.Porcupine.Result == linearize.Undecided {
+		s.hasPorcupineGivenUp = true
+	}
 }
 
 // hasVerdict reports whether porcupine has decided a history that wasn't empty.
@@ -83,7 +88,7 @@ func (s *series) conclude(t *testing.T) (summary string) {
 	c := gotest.Conclude(t, "simtest", s.suite)
 	results := s.suite.Results()
 	if c.Verdict == seedtest.Passed && s.reportGaps(t) {
-		if s.porcupineVerdicts == 0 {
+		if s.porcupineVerdicts == 0 && s.hasPorcupineGivenUp {
 			gotest.Announce(t, porcupineWarning)
 		}
 		return fmt.Sprintf("simtest: %s passed. Porcupine reached a verdict in %s of %s.",

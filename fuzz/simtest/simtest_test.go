@@ -19,6 +19,7 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 	"github.com/castaway-kv/castaway/raftsim/unit"
+	"github.com/castaway-kv/castaway/raftsim/workload"
 )
 
 // ballot counts votes: "ann 3" is ann's third vote, and returns her total.
@@ -62,21 +63,9 @@ func (b *ballot) Restore(state string) (machine.StateMachine, error) {
 }
 
 // voter votes continuously, and retries each vote until it gets a response.
-type voter struct{ n int }
-
-func (v *voter) Next(t *raftsim.Turn) (kv.Request, bool) {
-	if t.Last == nil || t.Last.Response != nil {
-		if t.Choose(4) == 0 {
-			return kv.CommandRequest{Command: t.Name, Query: true}, true
-		}
-		v.n++
-	}
-	return kv.CommandRequest{Command: fmt.Sprint(t.Name, " ", v.n)}, true
-}
-
-func (v *voter) Clone() raftsim.Workload {
-	c := *v
-	return &c
+var voter = &workload.Commands{
+	Command: func(t *raftsim.Turn, n int) string { return fmt.Sprint(t.Name, " ", n) },
+	Query:   func(t *raftsim.Turn) string { return t.Name },
 }
 
 func election(bug string) func(uint64) raftsim.Config {
@@ -87,7 +76,7 @@ func election(bug string) func(uint64) raftsim.Config {
 		c.Snapshots.Every = 50
 		for _, name := range []string{"ann", "bob"} {
 			c.Clients = append(c.Clients, raftsim.Client{
-				Name: name, Workload: &voter{}, Timeout: 500 * unit.Millisecond, Think: unit.Range{Max: 100 * unit.Millisecond},
+				Name: name, Workload: voter, Timeout: 500 * unit.Millisecond, Think: unit.Range{Max: 100 * unit.Millisecond},
 			})
 		}
 		return c
@@ -142,7 +131,8 @@ func TestNothingTested(t *testing.T) {
 func runInjected(t *testing.T, bug, pattern string, flags ...string) (output, temp string) {
 	t.Helper()
 	temp = t.TempDir()
-	cmd := exec.Command(os.Args[0], append(flags, "-test.run", pattern)...)
+	self, _ := os.Executable() // unlike os.Args[0], it survives t.Chdir
+	cmd := exec.Command(self, append(flags, "-test.run", pattern)...)
 	cmd.Env = append(os.Environ(), "BUG="+bug, "TMPDIR="+temp, "TMP="+temp)
 	out, err := cmd.CombinedOutput()
 	if err == nil {
@@ -214,6 +204,8 @@ func TestMisused(t *testing.T) {
 		switch bug {
 		case "workload":
 			c.Clients[0].Workload = restless{}
+		case "no-such-bug", "quorum-miscounted":
+			c.Bug = bug
 		case "no machine":
 			c.Machine = nil
 		case "no query", "no command", "lost query":
@@ -242,6 +234,8 @@ func TestMessages(t *testing.T) {
 		{"TestInjected", "random", `Apply is not deterministic(?s:.*)"many"`},
 		{"TestMisused", "workload", `not deterministic: two runs are identical for .*\s+first: .*\s+second: `},
 		{"TestMisused", "no machine", "Config.Machine is not set"},
+		{"TestMisused", "no-such-bug", `setting Config.Bug to "no-such-bug" injects nothing`},
+		{"TestMisused", "quorum-miscounted", "injects nothing: use simtest.Bug"},
 		{"TestMisused", "no command", `nothing called Apply in 1 run. Calls: Apply 0, Query [1-9]`},
 		{"TestMisused", "lost query", `nothing called Apply or Query in 1 run`},
 		{"TestQueueVariant", "nanoseconds", clockFinding},
@@ -355,7 +349,7 @@ func TestSkippedFault(t *testing.T) {
 }
 
 func TestFaultThatNeverHappens(t *testing.T) {
-	const want = "NO VERDICT, because one of your faults never happened: at 1ms isolate leader: this was skipped because"
+	const want = "NO VERDICT: seeds 0, 1, and 2: at 1ms isolate leader: this was skipped because"
 	if out, _ := runInjected(t, "1ms", "^TestSkippedFault$"); !strings.Contains(out, want) || strings.Contains(out, "runs passed") {
 		t.Error(out)
 	}

@@ -80,6 +80,10 @@ func (s *source) parseAt(first int) ([]scenario.Variant, error) {
 // locate returns where the text begins as a raw string in the caller's package. It returns false if there is no such
 // string, as for a text that was built at run time.
 func (s *source) locate() (position, bool) {
+	if s.text == "" {
+		return position{}, false
+	}
+
 	dir := filepath.Dir(s.call.file)
 	if !filepath.IsAbs(dir) { // because of -trimpath
 		dir = "."

@@ -49,7 +49,7 @@ var guides = []guide{
 		page: "teach/your-raft.md", file: "castaway_test.go", hasRaft: true,
 		command: "go test -v -run Castaway .", want: "holds that mutex, which it locked here",
 	},
-	{page: "test/state-machines.md", file: "votes_test.go", command: "go test", want: "PASS\nok"},
+	{page: "test/simulated-cluster.md", file: "counter_test.go", command: "go test", want: "PASS\nok"},
 	installGuide,
 }
 

@@ -65,6 +65,7 @@ export function Testing() {
           Install: docsUrl("install"),
           "Test a Go service": docsUrl("test/etcd-clients"),
           "Other languages": docsUrl("test/any-language"),
+          "A simulated cluster": docsUrl("test/simulated-cluster"),
           "Your own Raft": docsUrl("teach/your-raft"),
           "Bugs we’ve found": docsUrl("findings"),
         }}
