@@ -81,13 +81,14 @@ func replay(c *fuzz.Case, recorder *runpage.Recorder) (w *raftsim.World, lastEve
 	return w, lastEvents[max(0, len(lastEvents)-maxEvents):]
 }
 
-// replayScenario runs text. It returns nil unless that reproduces w, which a run with the user's own code prevents.
+// replayScenario runs text as castaway run does. It returns nil unless that reproduces w, which the user's own code can
+// prevent.
 func replayScenario(text string, w *raftsim.World) (*scenario.Scenario, *scenario.Result) {
 	s, err := scenario.ParseLong(text)
 	if err != nil {
 		return nil, nil
 	}
-	result, err := scenario.Run(s, scenario.Options{})
+	result, err := fuzz.RunScenario(s, scenario.Options{})
 	if err != nil || result.World.Hash() != w.Hash() {
 		return nil, nil
 	}

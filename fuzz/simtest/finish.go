@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/castaway-kv/castaway/fuzz"
+	"github.com/castaway-kv/castaway/internal/goruntime"
 	"github.com/castaway-kv/castaway/internal/seedtest/gotest"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
@@ -46,7 +47,8 @@ func (c *Cluster) finish() {
 	untested := c.whyUntested()
 	_, _ = c.Send(kv.RangeRequest{Span: kv.Prefix("")}) // reveals which unknown outcomes took effect
 	facts, checks := c.judge(c.checks)
-	if deciding := checks.Deciding(); checks.Status() == check.NoVerdict {
+	if checks.Status() == check.NoVerdict {
+		deciding := checks.Deciding()
 		if deciding.Need == check.InEveryRun { // it might hide a failure, so rapid must not skip it
 			c.t.Fatalf("simtest: NO VERDICT: %s", deciding.Text)
 		}
@@ -144,14 +146,14 @@ func (c *Cluster) reportFailure() {
 func panicOrigin() (function string) {
 	callers := make([]uintptr, 256)
 	frames := runtime.CallersFrames(callers[:runtime.Callers(0, callers)])
-	for previous := ""; ; {
-		frame, more := frames.Next()
-		if previous == "runtime.gopanic" {
+	var previous goruntime.Frame
+	for more := true; more; {
+		var frame runtime.Frame
+		frame, more = frames.Next()
+		if previous.IsPanic() {
 			function = frame.Function
 		}
-		if !more {
-			return function
-		}
-		previous = frame.Function
+		previous.Function = frame.Function
 	}
+	return function
 }

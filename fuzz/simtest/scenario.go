@@ -29,6 +29,10 @@ import (
 // [scenario language]: https://github.com/castaway-kv/castaway/blob/main/docs/reference/scenario.md
 func Scenario(t *testing.T, text string, options ...Option) {
 	t.Helper()
+	if clockChild.Task != nil { // this process only serves a later call of Run
+		return
+	}
+
 	settings := readOptions(t, options, false)
 	source := &source{text: text, call: callSite()}
 	variants, problem := source.parse()

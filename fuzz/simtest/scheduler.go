@@ -120,8 +120,8 @@ func (s *scheduler) await(isReady func() bool) {
 
 	for s.runTasks(); !isReady(); s.runTasks() {
 		if s.now() >= unit.MaxDuration {
-			s.t.Fatalf("simtest: the run has reached its limit of one simulated hour, with %d functions passed to Go "+
-				"still running", len(s.tasks))
+			s.t.Fatalf("simtest: the run has reached its limit of one simulated hour: " +
+				"look for a long Sleep, or a function passed to Go that never returns")
 		}
 		s.world.RunUntil(s.now() + tick - 1)
 		if s.world.HasEnded() {

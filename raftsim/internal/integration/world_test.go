@@ -329,7 +329,7 @@ func TestDoEqualsSchedule(t *testing.T) {
 		if again.Hash() != w.Hash() || again.Steps() != w.Steps() {
 			t.Fatalf("%d events, hash %x; by schedule %d, %x", w.Steps(), w.Hash(), again.Steps(), again.Hash())
 		}
-		if v := check.Run(w); v.Err() != nil {
+		if v := check.Run(w); v.Result != linearize.Linearizable { // random faults can be impossible
 			t.Fatal(v)
 		}
 	})
