@@ -61,7 +61,8 @@ func Check(check func(*raftsim.World) error) Option {
 }
 
 // Bug injects one of the [known bugs], such as "local-leader-read", so that you can see whether your test catches it.
-// It also accepts a challenge's code or a scenario's `rule` statement. Any other name fails the test.
+// It also accepts a challenge's code or a scenario's `rule` statement. Any other name fails the test. Many bugs show
+// only with particular requests or faults, such as watches or membership changes.
 //
 // [known bugs]: https://github.com/castaway-kv/castaway/blob/main/docs/learn/examples.md#known-bugs
 func Bug(name string) Option { return func(s *settings) { s.bugs = append(s.bugs, name) } }
