@@ -220,7 +220,7 @@ func DefaultConfig(members int) Config {
 // Validate returns an error that names the first invalid field.
 func (c *Config) Validate() error {
 	if c.Bug != "" && c.Bug != c.Rules.bug {
-		return fmt.Errorf("bug: setting Config.Bug to %q injects nothing: use simtest.Bug or a scenario's bug line", c.Bug)
+		return fmt.Errorf("setting Config.Bug to %q injects nothing: use simtest.Bug or a scenario's bug line", c.Bug)
 	}
 	if c.Members < 1 || c.Members > action.MaxMembers {
 		return fmt.Errorf("members: %d is not between 1 and %d", c.Members, action.MaxMembers)

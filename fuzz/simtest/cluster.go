@@ -67,8 +67,7 @@ func New(t TB, members int, options ...Option) *Cluster {
 	t.Helper()
 	c := &Cluster{settings: readOptions(t, options, true), config: raftsim.DefaultConfig(members)}
 	c.Client = Client{c, action.Leader}
-	c.scheduler.t = t
-	c.scheduler.onViolation = c.requireNoViolation
+	c.scheduler = scheduler{t: t, onViolation: c.requireNoViolation}
 
 	c.config.Seed = 1
 	if c.property, _ = t.(*rapid.T); c.property != nil {

@@ -33,7 +33,7 @@ type fakeT struct {
 func (f *fakeT) Cleanup(cleanup func())          { f.cleanups = append(f.cleanups, cleanup) }
 func (f *fakeT) Failed() bool                    { return f.failed }
 func (f *fakeT) Helper()                         {}
-func (f *fakeT) Logf(format string, args ...any) { fmt.Fprintf(f, format+"\n", args...) }
+func (f *fakeT) Logf(format string, args ...any) { _, _ = fmt.Fprintf(f, format+"\n", args...) }
 func (f *fakeT) Name() string                    { return "TestFake" }
 func (f *fakeT) Output() io.Writer               { return f }
 
@@ -198,7 +198,7 @@ func TestEndOfTest(t *testing.T) {
 		"no such member": {nil, func(c *Cluster) { _, _, _ = c.Via(4).Get("k") }, false, "S4"},
 		"no request":     {nil, func(c *Cluster) { _, _ = c.Send(nil) }, false, "request"},
 		"no machine":     {nil, func(c *Cluster) { _, _ = c.Send(kv.CommandRequest{}) }, false, "Machine is not set"},
-		"too long": {[]Option{slowClocks}, func(c *Cluster) { c.Sleep(1<<63 - 1) }, false, "one simulated hour"},
+		"too long":       {[]Option{slowClocks}, func(c *Cluster) { c.Sleep(1<<63 - 1) }, false, "one simulated hour"},
 		"Wait in Go":     {nil, func(c *Cluster) { c.Go(c.Wait) }, false, "calls Wait"},
 
 		"assertion in Go": {nil, func(c *Cluster) {

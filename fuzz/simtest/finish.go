@@ -79,7 +79,7 @@ func (c *Cluster) whyUntested() string {
 	case len(history) == 0 && c.faults == 0 && len(c.checks) == 0:
 		return "nothing was tested, because the test sent no request and injected no fault"
 	case len(history) > 0 && !slices.ContainsFunc(history, isAccepted):
-		return "nothing was tested, because every request was refused, the first with: " + c.world.Record().Op(0).Err.Error()
+		return fmt.Sprintf("nothing was tested, because every request was refused (%v)", c.world.Record().Op(0).Err)
 	case c.impossibleFaults > 0 && c.faults == 0:
 		return "all of the faults were impossible"
 	}

@@ -72,9 +72,9 @@ var scripts = map[string]func(*testing.T){
 		Scenario(t, "run 1s\nexpect leader any\nvariant up\nvariant down\nwith at 0s crash S1 S2", Seeds(2))
 	},
 
-	"correct":    func(t *testing.T) { Scenario(t, staleRead, Seeds(10)) },
-	"pinned":     func(t *testing.T) { Scenario(t, "seed 18446744073709551615\n"+staleRead) },
-	"no history": func(t *testing.T) { Scenario(t, "at 1s crash leader\r\nrun 2s\r\nexpect leader any\r\n", Seeds(2)) },
+	"correct":      func(t *testing.T) { Scenario(t, staleRead, Seeds(10)) },
+	"pinned":       func(t *testing.T) { Scenario(t, "seed 18446744073709551615\n"+staleRead) },
+	"no history":   func(t *testing.T) { Scenario(t, "at 1s crash leader\r\nrun 2s\r\nexpect leader any\r\n", Seeds(2)) },
 	"long history": func(t *testing.T) { Scenario(t, "members 1\nclient A B register x think 0s\nrun 40s", Seeds(1)) },
 	"sometimes": func(t *testing.T) {
 		Scenario(t, "client A register x\nat 200ms crash leader\nrun 1s", Seeds(10))
@@ -139,7 +139,7 @@ func TestScenarioPasses(t *testing.T) {
 		"correct":            "10 runs passed. Porcupine reached a verdict in 10 of 10.",
 		"pinned":             "1 run passed",
 		"no history":         "^=== RUN.*\n.*in 0 of 2",
-		"long history": "Not checked: porcupine's second opinion(?s:.*)in 0 of 1",
+		"long history":       "Not checked: porcupine's second opinion(?s:.*)in 0 of 1",
 		"sometimes":          `\?  seeds .*crash leader: this was skipped(?s:.*)10 runs passed`,
 		"expected violation": "1 run passed",
 	} {

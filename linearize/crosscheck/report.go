@@ -39,7 +39,9 @@ type Report struct {
 
 // Run checks h with porcupine, within 100,000 steps and 64 MB. The report pairs porcupine's verdict with mainResult,
 // the result of Castaway's own checker for h.
-func Run(h linearize.History, mainResult linearize.Result) Report { return ForStore(h).Compare(mainResult) }
+func Run(h linearize.History, mainResult linearize.Result) Report {
+	return ForStore(h).Compare(mainResult)
+}
 
 // Compare is like [Run] for the history and the model of c.
 func (c *Checker) Compare(mainResult linearize.Result) Report {
