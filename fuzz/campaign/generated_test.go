@@ -17,7 +17,7 @@ var notGenerated = map[string]string{
 	"Config.Choices": "written by the shrinker", "Config.Benign": "written by the shrinker",
 	"Config.Bug": "injected on request", "Config.SkipInvariants": "set with an injected bug",
 	"Config.Machine": "the user's code", "Config.MaxSteps": "set for each run by fuzz.Options",
-	"Config.RulesMayPanic":          "set with a reader's own rule",
+	"Config.RulesMayPanic":          "set with an injected bug",
 	"Config.ContinueAfterViolation": "only for showing what a violation leads to",
 	"action.ResumeClient":           "a generated pause ends by itself",
 }

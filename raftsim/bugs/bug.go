@@ -33,9 +33,10 @@ type Bug struct {
 }
 
 // Apply injects the bug into c. It also disables package raft's internal assertions, which would often end the run
-// before the bug's consequences show.
+// before the bug's consequences show, and makes a member's panic a violation.
 func (b *Bug) Apply(c *raftsim.Config) {
 	c.SkipInvariants = true
+	c.RulesMayPanic = true
 	if b.apply != nil {
 		c.Inject(b.Name, b.apply)
 		return
@@ -44,10 +45,8 @@ func (b *Bug) Apply(c *raftsim.Config) {
 	// This can't fail: Find has validated a user's statement, and a test validates those of the known bugs.
 	c.Inject(b.Name, func(c *raftsim.Config) { _ = InstallRules(c, b.Statement) })
 
-	// A user's own rule may make a member panic, or multiply messages without end.
-	isUserRule := rule.IsStatement(b.Name)
-	c.RulesMayPanic = isUserRule
-	if isUserRule {
+	// A user's own rule may multiply messages without end.
+	if rule.IsStatement(b.Name) {
 		c.MaxSteps = cmp.Or(c.MaxSteps, MaxSteps)
 	}
 }
