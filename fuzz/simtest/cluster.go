@@ -3,6 +3,7 @@ package simtest
 import (
 	"errors"
 	"io"
+	"slices"
 
 	"pgregory.net/rapid"
 
@@ -141,12 +142,29 @@ func (c *Cluster) Heal() {
 func (c *Cluster) Do(a action.Action) {
 	c.t.Helper()
 	c.awaitTurn()
+	if p, ok := a.(action.Partition); ok && p.OneWay && len(p.B) == 0 { // a scenario has to name both sides
+		p.B = c.othersThan(p.A)
+		p.OneWay = len(p.B) > 0
+		a = p
+	}
+
 	if c.property != nil && c.isImpossible(a) { // it stays out of the scenario
 		c.impossibleFaults++
 		return
 	}
 	c.do(a)
 	c.faults++
+}
+
+// othersThan returns the members that aren't in side.
+func (c *Cluster) othersThan(side []action.Target) (others []action.Target) {
+	for _, id := range c.world.MemberIDs() {
+		isLeaderInSide := id == c.world.Leader() && slices.Contains(side, action.Leader)
+		if !isLeaderInSide && !slices.Contains(side, action.Target(id)) {
+			others = append(others, action.Target(id))
+		}
+	}
+	return others
 }
 
 // isImpossible tries a on a copy of the simulation.

@@ -282,7 +282,6 @@ func TestReplayHasSameHash(t *testing.T) {
 			t.Fatalf("the end")
 		})
 
-		c.world.RunUntil((c.world.Now() + tick - 1) / tick * tick)
 		want := fmt.Sprintf("%016x", c.world.Hash())
 		if out := f.String(); between(out, "(hash ", ")") != want || replayHash(t, between(out, "castaway run ", "\n")) != want {
 			r.Fatalf("want the hash %s in\n%s", want, out)
@@ -311,6 +310,7 @@ func appendProperty(options ...Option) func(*rapid.T) {
 }
 
 // A correct cluster of any size survives the generated faults, and a read after Recover sees every acknowledged write.
+// The run replays from its text.
 func TestFaultsAreSurvivable(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
@@ -336,6 +336,12 @@ func TestFaultsAreSurvivable(t *testing.T) {
 			if value, _, err := c.Get(key); value != "v" {
 				t.Fatalf("%s is %q: %v", key, value, err)
 			}
+		}
+
+		text := new(c.toCase()).String()
+		if s, _ := replayScenario(text, c.world); s == nil {
+			_, err := scenario.Parse(text)
+			t.Fatalf("this doesn't replay (%v):\n%s", err, text)
 		}
 	})
 }

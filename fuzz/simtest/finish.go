@@ -121,10 +121,7 @@ func (c *Cluster) reportFailure() {
 		return
 	}
 
-	length := max(tick, (c.world.Now()+tick-1)/tick*tick)
-	run := fuzz.Case{Config: c.config, Length: length, Bug: cmp.Or(c.bug(), c.config.Bug)}
-	run.Config.Schedule = c.world.Config().Schedule
-	run.Check = func(w *raftsim.World) check.Facts { return checkRun(w, nil) }
+	run := c.toCase()
 	o, _ := fuzz.Run(&run) // the configuration has already run
 	if c.property == nil || c.violation == nil || o.Property != c.violation.Property {
 		report(c.t, "The run", &run, run.Annotated(), c.violation)
@@ -134,11 +131,21 @@ func (c *Cluster) reportFailure() {
 	// rapid can only change what the test draws. If the failure doesn't need the test's code, our shrinker can go on
 	// to remove single requests and members.
 	reportShrunk(c.t, &run, o)
-	c.world.RunUntil(length)
 	if s, result := replayScenario(run.Annotated(), c.world); s != nil {
 		file := gotest.SaveReport(c.t, ".scenario", []byte(s.String()))
-		_, _ = fmt.Fprintf(out, "    The longer run that rapid found (hash %s): %s\n", result.Hash(), file)
+		_, _ = fmt.Fprintf(out, "    The run that rapid found (hash %s): %s\n", result.Hash(), file)
 	}
+}
+
+// toCase ends the current tick and returns the inputs of the run so far.
+func (c *Cluster) toCase() fuzz.Case {
+	length := max(tick, (c.world.Now()+tick-1)/tick*tick)
+	c.world.RunUntil(length)
+
+	run := fuzz.Case{Config: c.config, Length: length, Bug: cmp.Or(c.bug(), c.config.Bug)}
+	run.Config.Schedule = c.world.Config().Schedule
+	run.Check = func(w *raftsim.World) check.Facts { return checkRun(w, nil) }
+	return run
 }
 
 // panicOrigin returns the function that began the panic which this goroutine is handling, or "" if there is none. A
