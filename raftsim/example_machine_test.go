@@ -8,6 +8,7 @@ import (
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/machine"
+	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/check"
@@ -104,8 +105,9 @@ func firstFailure(seeds uint64, account *Account) error {
 			return err
 		}
 		w.Run(15 * unit.Second)
-		if err := check.Run(w).Err(); err != nil {
-			return fmt.Errorf("seed %d, event %d: %w", seed, w.Steps(), err)
+		// With a few seeds, a crash is skipped because there is no leader. Err alone would report that too.
+		if v := check.Run(w); v.Result != linearize.Linearizable {
+			return fmt.Errorf("seed %d, event %d: %w", seed, w.Steps(), v.Err())
 		}
 	}
 	return nil
