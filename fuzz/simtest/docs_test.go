@@ -44,7 +44,7 @@ func TestGuide(t *testing.T) {
 		cmd := exec.Command("sh", "-ec", setUp+"go test -vet=off -v "+flags, root)
 		cmd.Dir = dir
 		cmd.Env = append(os.Environ(), "GOWORK=", "TMPDIR="+t.TempDir(),
-			"RAPID_SEED=1000", "RAPID_SHRINKTIME=0s", "RAPID_NOFAILFILE=true")
+			"RAPID_SEED=50000", "RAPID_SHRINKTIME=0s", "RAPID_NOFAILFILE=true")
 		if !depth.Complete() {
 			cmd.Env = append(cmd.Env, "CASTAWAY_SEEDS=5", "RAPID_CHECKS=10")
 		}
