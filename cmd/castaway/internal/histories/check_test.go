@@ -2,12 +2,8 @@ package histories
 
 import (
 	"fmt"
-	"math"
-	"slices"
 	"strings"
 	"testing"
-
-	"github.com/anishathalye/porcupine"
 
 	"github.com/castaway-kv/castaway/internal/depth"
 )
@@ -29,22 +25,6 @@ func TestReasonNamesClients(t *testing.T) {
 		if err == nil || !strings.Contains(out.String(), "operation 1 (client bob: get x") {
 			t.Errorf("%s: %v\n%s", flag, err, &out)
 		}
-	}
-}
-
-// Rows are numbered consecutively across partitions, and an operation that never returns gets its own.
-func TestAssignRows(t *testing.T) {
-	partitions := [][]porcupine.Operation{
-		{{ClientId: 9, Return: 1}, {ClientId: 4, Return: math.MaxInt64}},
-		{{ClientId: 4, Return: 2}, {ClientId: 9, Return: 3}},
-	}
-	assignRows(partitions)
-	var got []int
-	for _, op := range slices.Concat(partitions...) {
-		got = append(got, op.ClientId)
-	}
-	if want := []int{1, 2, 0, 1}; !slices.Equal(got, want) {
-		t.Errorf("got rows %v, want %v", got, want)
 	}
 }
 

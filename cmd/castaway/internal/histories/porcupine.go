@@ -2,19 +2,12 @@ package histories
 
 import (
 	"bytes"
-	"html"
 	"io"
-	"maps"
-	"math"
-	"slices"
-	"strings"
-	"sync"
-
-	"github.com/anishathalye/porcupine"
 
 	"github.com/castaway-kv/castaway/internal/markup"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/linearize/crosscheck"
+	"github.com/castaway-kv/castaway/linearize/crosscheck/picture"
 	"github.com/castaway-kv/castaway/linearize/model"
 )
 
@@ -48,9 +41,8 @@ func (c *fileChecker) checkWithPorcupine(f *findings, checker *crosscheck.Checke
 
 // drawWithPorcupine writes porcupine's visualization, followed by the verdict and the notes of e.
 func (f *findings) drawWithPorcupine(w io.Writer, e linearize.Explanation) error {
-	var page strings.Builder
-	model, partitions := f.porcupine.Decided()
-	if err := visualize(&page, model, partitions, func(op int) string { return f.file.Entries[op].Name }); err != nil {
+	page, err := picture.Draw(f.porcupine, func(op int) string { return f.file.Entries[op].Name })
+	if err != nil {
 		return err
 	}
 
@@ -59,8 +51,8 @@ func (f *findings) drawWithPorcupine(w io.Writer, e linearize.Explanation) error
 		notes.Printf("<p>%s</p>\n", note)
 	}
 	// The history's own text comes earlier, and could contain this tag too.
-	end := max(0, strings.LastIndex(page.String(), "</body>"))
-	_, err := io.WriteString(w, page.String()[:end]+notes.String()+page.String()[end:])
+	end := max(0, bytes.LastIndex(page, []byte("</body>")))
+	_, err = io.WriteString(w, string(page[:end])+notes.String()+string(page[end:]))
 	return err
 }
 
@@ -69,72 +61,5 @@ func (f *findings) drawWithPorcupine(w io.Writer, e linearize.Explanation) error
 func DrawWithPorcupine(h linearize.History, nameClient func(op int) string) ([]byte, error) {
 	checker := crosscheck.ForStore(h)
 	checker.Check(linearize.Options{})
-	model, partitions := checker.Decided()
-	if len(partitions) == 0 {
-		return nil, nil
-	}
-
-	var page bytes.Buffer
-	err := visualize(&page, model, partitions, nameClient)
-	return page.Bytes(), err
-}
-
-// visualize writes porcupine's HTML visualization of the partitioned history to w. It reruns the check to collect
-// partial linearizations, and needs no timeout because the first check terminated.
-func visualize(
-	w io.Writer, model porcupine.Model, partitions [][]porcupine.Operation, nameClient func(op int) string,
-) error {
-	assignRows(partitions)
-	for _, ops := range partitions {
-		for i := range ops {
-			// An operation's Input is its index in the history.
-			ops[i].Metadata = html.EscapeString("client " + nameClient(ops[i].Input.(int)))
-		}
-	}
-
-	m := withStepLock(model)
-	m.Partition = func([]porcupine.Operation) [][]porcupine.Operation { return partitions }
-	// porcupine's visualization inserts states and metadata as raw HTML, so they must be escaped here.
-	m.DescribeState = func(state any) string { return html.EscapeString(model.DescribeState(state)) }
-
-	_, info := porcupine.CheckOperationsVerbose(m, slices.Concat(partitions...), 0)
-	return porcupine.Visualize(m, info, w)
-}
-
-// assignRows renumbers ClientId consecutively from 0, because porcupine's visualization uses it as the row number. An
-// operation that never returned gets its own row, so that it does not overlap its client's later operations.
-func assignRows(partitions [][]porcupine.Operation) {
-	byClient := map[int][]*porcupine.Operation{}
-	var open [][]*porcupine.Operation
-	for _, ops := range partitions {
-		for i := range ops {
-			if op := &ops[i]; op.Return == math.MaxInt64 {
-				open = append(open, []*porcupine.Operation{op})
-			} else {
-				byClient[op.ClientId] = append(byClient[op.ClientId], op)
-			}
-		}
-	}
-
-	var rows [][]*porcupine.Operation
-	for _, client := range slices.Sorted(maps.Keys(byClient)) {
-		rows = append(rows, byClient[client])
-	}
-	for row, ops := range append(rows, open...) {
-		for _, op := range ops {
-			op.ClientId = row
-		}
-	}
-}
-
-// withStepLock returns the model with a lock around Step, because porcupine checks partitions in parallel.
-func withStepLock(model porcupine.Model) porcupine.Model {
-	var mu sync.Mutex
-	step := model.Step
-	model.Step = func(state, input, output any) (bool, any) {
-		mu.Lock()
-		defer mu.Unlock()
-		return step(state, input, output)
-	}
-	return model
+	return picture.Draw(checker, nameClient)
 }
