@@ -164,7 +164,9 @@ func (u *usedDirectory) damage(rt *rapid.T) image {
 func (u *usedDirectory) findEvidence(damaged image, step int) string {
 	past := u.images[:step+1]
 	if !slices.ContainsFunc(past, func(m image) bool {
-		return bytes.Equal(m[files.MarkerFile], damaged[files.MarkerFile]) && m.newestVolume() >= damaged.newestVolume()
+		// A marker that has lost only its newline is still intact.
+		isSame := bytes.Equal(bytes.TrimSpace(m[files.MarkerFile]), bytes.TrimSpace(damaged[files.MarkerFile]))
+		return isSame && m.newestVolume() >= damaged.newestVolume()
 	}) {
 		return files.MarkerFile
 	}
