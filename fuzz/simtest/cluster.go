@@ -42,7 +42,7 @@ type Cluster struct {
 	config raftsim.Config
 	// isBusy has an element for each simulated client that the cluster has added for requests.
 	isBusy []bool
-	// faults counts the calls of Do that have taken effect, and impossibleFaults those that haven't.
+	// faults counts the faults that Do has injected, and impossibleFaults those that it has ignored.
 	faults, impossibleFaults int
 	// violation is the failed check that has ended the test, or nil.
 	violation *runpage.Violation
@@ -153,7 +153,12 @@ func (c *Cluster) Do(a action.Action) {
 		return
 	}
 	c.do(a)
-	c.faults++
+
+	switch a.(type) {
+	case action.Heal, action.Restart, action.Resume, action.EndFaults: // a repair succeeds even without a fault
+	default:
+		c.faults++
+	}
 }
 
 // othersThan returns the members that aren't in side.

@@ -181,12 +181,23 @@ func TestEndOfTest(t *testing.T) {
 				}
 			})
 		}, true, "porcupine agrees"},
+		"late faults": {nil, func(c *Cluster) {
+			c.Go(func() {
+				c.Sleep(time.Second)
+				c.Crash(1)
+				c.Crash(2)
+			})
+		}, true, "the cluster recovered.*\n.*1 operation; porcupine agrees\n"},
+		"scheduled faults": {[]Option{Configure(func(c *raftsim.Config) {
+			c.Schedule = []action.Scheduled{{At: 5 * unit.Second, Action: action.Crash{Member: action.Leader}}}
+		})}, put, true, "the cluster recovered.*\n.*2 operations; porcupine agrees\n"},
 		"state machine": {[]Option{withBallot}, func(c *Cluster) {
 			_, _ = c.Send(kv.CommandRequest{Command: "ann 1"})
 		}, true, "2 operations; porcupine agrees"},
 
-		"idle":        {nil, func(c *Cluster) { c.Sleep(time.Second) }, false, "nothing was tested.*no request"},
-		"all refused": {nil, func(c *Cluster) { _ = c.Put("", "v") }, false, "nothing was tested.*key is not provided"},
+		"idle":         {nil, func(c *Cluster) { c.Sleep(time.Second) }, false, "nothing was tested.*no request"},
+		"only repairs": {nil, (*Cluster).Heal, false, "nothing was tested.*no fault"},
+		"all refused":  {nil, func(c *Cluster) { _ = c.Put("", "v") }, false, "nothing was tested.*key is not provided"},
 		"impossible fault": {nil, func(c *Cluster) {
 			c.Crash(1)
 			c.Crash(1)
@@ -375,6 +386,7 @@ func TestProperty(t *testing.T) {
 			c := New(t, 1)
 			_ = c.Put("k", "v")
 			c.Do(action.Transfer{To: 1})
+			c.Heal()
 		},
 	}[bug]
 	if !ok {

@@ -22,13 +22,16 @@ import (
 )
 
 // Recover ends all faults, waits for the functions passed to [Cluster.Go], and then waits until the members have
-// caught up with a stable leader. The test fails if they don't. You need to call it only before assertions about the
-// final state, since the cluster also recovers when the test ends.
+// caught up with a stable leader. The test fails if they don't. It also stops any workloads for good. You need to call
+// it only before assertions about the final state, since the cluster also recovers when the test ends.
 func (c *Cluster) Recover() {
 	c.t.Helper()
-	c.awaitTurn()
-	c.do(action.Settle{Within: settleWithin, DrainAfter: drainAfter})
-	c.Wait()
+	for faults := -1; faults != c.faults; { // those functions can inject more faults
+		c.awaitTurn()
+		c.do(action.Settle{Within: settleWithin, DrainAfter: drainAfter})
+		faults = c.faults
+		c.Wait()
+	}
 	c.await(c.world.HasFinishedSettling)
 }
 
@@ -41,7 +44,10 @@ func (c *Cluster) finish() {
 		return
 	}
 
-	c.requireNoViolation() // before the recovery, which would make the scenario longer
+	c.requireNoViolation()                // before the recovery, which would make the scenario longer
+	for _, s := range c.config.Schedule { // the recovery must follow the faults that Configure has scheduled
+		c.sleep(s.At - c.now())
+	}
 	c.Recover()
 
 	untested := c.whyUntested()

@@ -104,8 +104,8 @@ type runner struct {
 	// clockGap says why the clock was not checked, or is nil. It continues the sentence "the child process …".
 	clockGap atomic.Pointer[string]
 
-	// calls counts the calls of the user's state machine by method. It is empty if there is no such machine. mu
-	// guards it.
+	mu sync.Mutex
+	// calls counts the calls of the user's state machine by method. It is empty if there is no such machine.
 	calls map[string]int
 }
 
@@ -205,7 +205,7 @@ func (r *runner) testCluster(t *testing.T, seed uint64, first *raftsim.World, me
 // testing would end the process unless t.FailNow follows.
 func (r *runner) abort(t *testing.T, seed uint64, reason string) {
 	if !t.Failed() { // otherwise seed has its outcome, and was being shrunk
-		r.suite.Add(&seedtest.Outcome{Seed: seed, Verdict: seedtest.Invalid})
+		r.suite.Add(&result{Seed: seed, Verdict: seedtest.Invalid})
 	}
 	r.suite.Stop()
 	r.fail(t, r.callSite, seed, reason)
@@ -221,7 +221,7 @@ func (r *runner) addOutcome(
 	// Skipped faults are judged across all runs, and the other checks one run at a time.
 	isSkip := func(c check.Check) bool { return c.Kind == check.OfAction }
 	skips := slices.DeleteFunc(slices.Clone(checks), func(c check.Check) bool { return !isSkip(c) })
-	r.add(r.assess(seed, o, slices.DeleteFunc(checks, isSkip)), skips.Gaps(), porcupine)
+	r.suite.Add(&result{r.assess(seed, o, slices.DeleteFunc(checks, isSkip)), skips.Gaps(), porcupine})
 
 	problem := problemOf(o)
 	if _, isReported := r.reported.LoadOrStore(problem, nil); isReported && problem != "" {
@@ -249,8 +249,8 @@ func (r *runner) addCalls(p *probe) {
 }
 
 // assess returns the verdict of a run.
-func (r *runner) assess(seed uint64, o *fuzz.Outcome, checks check.List) *seedtest.Outcome {
-	result := &seedtest.Outcome{Seed: seed, Verdict: seedtest.Passed}
+func (r *runner) assess(seed uint64, o *fuzz.Outcome, checks check.List) seedtest.Outcome {
+	result := seedtest.Outcome{Seed: seed, Verdict: seedtest.Passed}
 	switch {
 	case o.Excuse != "":
 		result.Raise(seedtest.Untested, o.Property+" is violated after a fault that no cluster survives: "+o.Excuse)

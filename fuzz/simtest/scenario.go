@@ -2,7 +2,6 @@ package simtest
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 	"testing"
 
@@ -10,7 +9,7 @@ import (
 	"github.com/castaway-kv/castaway/internal/minimize"
 	"github.com/castaway-kv/castaway/internal/seedtest"
 	"github.com/castaway-kv/castaway/internal/seedtest/gotest"
-	"github.com/castaway-kv/castaway/linearize"
+	"github.com/castaway-kv/castaway/linearize/crosscheck"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/bugs"
@@ -19,9 +18,9 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 )
 
-// Scenario runs a script in the [scenario language] with 100 seeds and judges each run as castaway run does. The
-// version line is optional. A scenario that has a `seed` or `benign` statement describes one particular run, so it runs
-// only once unless you pass [Seeds]. Each `variant` becomes a subtest.
+// Scenario runs a script in the [scenario language] with 100 seeds, and checks the cluster, the history, and the
+// expectations of each run. The version line is optional. A scenario that has a `seed` or `benign` statement describes
+// one particular run, so it runs only once unless you pass [Seeds]. Each `variant` becomes a subtest.
 //
 // If runs fail, Scenario shrinks the first of them and prints the result. The test also fails if it tested nothing, or
 // if one of its faults never happened in any run.
@@ -34,10 +33,10 @@ func Scenario(t *testing.T, text string, options ...Option) {
 	}
 
 	settings := readOptions(t, options, false)
-	source := &source{text: text, call: callSite()}
-	variants, problem := source.parse()
-	if problem != "" {
-		_, _ = fmt.Fprintln(t.Output(), problem)
+	source := &source{call: callSite()}
+	variants, err := source.parse(text)
+	if err != nil {
+		_, _ = fmt.Fprintln(t.Output(), err)
 		t.FailNow()
 	}
 
@@ -83,54 +82,54 @@ type script struct {
 func (s *script) test(t *testing.T) {
 	t.Helper()
 	if isOneRun := s.scenario.Has("seed") || s.scenario.Config().Benign; isOneRun && s.seeds == nil {
-		s.suite = seedtest.NewSuite[*seedtest.Outcome](seedtest.Plan{})
+		s.suite = seedtest.NewSuite[*result](seedtest.Plan{})
 		s.testSeed(s.scenario.Config().Seed)
 	} else {
 		s.newSuite(t)
 		s.suite.Run(gotest.Workers(), s.testSeed)
 	}
 
-	switch c := s.suite.Conclude(); c.Verdict {
-	case seedtest.Failed:
+	if c := s.suite.Conclude(); c.Verdict == seedtest.Failed {
 		s.reportFailure(t, c.Cause.Seed)
-	case seedtest.Invalid:
-		t.Fatalf("simtest: %s", c.Cause.Reason)
-	default:
 	}
 	if summary := s.conclude(t); summary != "" {
 		t.Log(summary)
 	}
 }
 
-// run runs sc with the user's checks.
-func (s *script) run(sc *scenario.Scenario) (*scenario.Result, error) {
-	return scenario.Run(sc, scenario.Options{Audit: func(w *raftsim.World) *linearize.Property {
-		return runUserChecks(w, s.checks)
-	}})
+// run runs sc and returns its checks. The user's checks come last, so that no `expect` line can allow their failure.
+func (s *script) run(sc *scenario.Scenario) (check.List, crosscheck.Report) {
+	r, _ := scenario.Run(sc, scenario.Options{}) // the parser has validated the configuration
+	checks := r.Checks()
+	if checks.Status() == check.Failed {
+		return checks, r.CrossCheck
+	}
+
+	if p := runUserChecks(r.World, s.checks); p != nil {
+		c := check.Check{Kind: check.OfProperty, Subject: string(p.Name), Result: p.Result, Reason: p.Reason}
+		c.Summary = c.Subject + " is violated"
+		c.Text = c.ExplainViolation()
+		checks = append(checks, c)
+	}
+	return checks, r.CrossCheck
 }
 
 func (s *script) testSeed(seed uint64) {
-	o := &seedtest.Outcome{Seed: seed, Verdict: seedtest.Passed}
-	result, err := s.run(s.scenario.WithSeed(seed))
-	if err != nil {
-		o.Raise(seedtest.Invalid, err.Error())
-		s.suite.Add(o)
-		return
-	}
+	r := &result{Seed: seed}
+	defer s.suite.Add(r) // even if a Check calls t.Fatal, so that the run counts as unfinished
 
-	checks := result.Checks()
+	var checks check.List
+	checks, r.porcupine = s.run(s.scenario.WithSeed(seed))
+	r.Verdict, r.gaps = seedtest.Passed, checks.Gaps()
 	if failure := checks.Failure(); failure != nil {
-		o.Raise(seedtest.Failed, failure.Text, failure.Summary)
+		r.Raise(seedtest.Failed, failure.Text, failure.Summary)
 	}
-	s.add(o, checks.Gaps(), result.CrossCheck)
 }
 
-// failureOf returns the check that makes sc fail, or the zero Check.
+// failureOf returns the check that decides the run of sc.
 func (s *script) failureOf(sc *scenario.Scenario) check.Check {
-	if result, err := s.run(sc); err == nil && result.Checks().Status() == check.Failed {
-		return result.Checks().Deciding()
-	}
-	return check.Check{}
+	checks, _ := s.run(sc)
+	return checks.Deciding()
 }
 
 // reportFailure shrinks and prints the run with the given seed.
@@ -139,52 +138,34 @@ func (s *script) reportFailure(t *testing.T, seed uint64) {
 	failure := s.failureOf(sc)
 	s.fail(t, s.source.find(failure.Subject), seed, failure.Text)
 
-	c := caseOf(sc)
+	c, _ := fuzz.Parse(sc.String())
 	c.Check = func(w *raftsim.World) check.Facts { return checkRun(w, s.checks) }
 	if o, _ := fuzz.Run(&c); failure.Kind == check.OfProperty && o.Property == failure.Subject {
 		reportShrunk(t, &c, o)
 		return
 	}
 
-	sc = s.removeFaults(sc, failure)
-	report(t, smallestRun, new(caseOf(sc)), sc.Format(), nil)
+	text := s.removeFaults(sc.Draft().WithoutComments(), failure).String()
+	c, _ = fuzz.Parse(text)
+	report(t, smallestRun, &c, text, nil)
 }
 
-func caseOf(s *scenario.Scenario) fuzz.Case {
-	return fuzz.Case{Config: s.WithoutBug().Config(), Length: s.Length(), Bug: s.Bug()}
-}
-
-// removeFaults returns sc without the faults that make no difference to failure.
+// removeFaults returns draft without the faults that make no difference to failure.
 //
 // The fuzzer's shrinker would go too far, since most expectations also fail in an empty run. For the same reason, the
 // requests stay, and the expectation must keep finding the same wrong result.
-func (s *script) removeFaults(sc *scenario.Scenario, failure check.Check) *scenario.Scenario {
-	draft := sc.Draft().WithoutComments()
-	timed := draft.Timed
-	var removable []int
-	for i, st := range timed {
-		if _, isRequest := st.Action.(action.Invoke); !isRequest {
-			removable = append(removable, i)
-		}
+func (s *script) removeFaults(draft scenario.Draft, failure check.Check) scenario.Draft {
+	isNoRequest := func(st scenario.Statement) bool {
+		_, isRequest := st.Action.(action.Invoke)
+		return !isRequest
 	}
+	requests := len(draft.Without(isNoRequest).Timed)
 
-	try := func(kept []int) bool {
-		draft.Timed = nil
-		for i, st := range timed {
-			if slices.Contains(kept, i) || !slices.Contains(removable, i) {
-				draft.Timed = append(draft.Timed, st)
-			}
-		}
-
-		smaller, err := draft.Parse()
-		if err != nil || s.failureOf(smaller).Text != failure.Text {
-			return false
-		}
-		sc = smaller
-		return true
-	}
-	if try(removable) {
-		minimize.List(removable, try)
-	}
-	return sc
+	draft.Timed = minimize.List(draft.Timed, func(kept []scenario.Statement) bool {
+		smaller := draft
+		smaller.Timed = kept
+		sc, err := smaller.Parse()
+		return err == nil && len(smaller.Without(isNoRequest).Timed) == requests && s.failureOf(sc).Text == failure.Text
+	})
+	return draft
 }

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/castaway-kv/castaway/internal/seedtest/gotest"
+	"github.com/castaway-kv/castaway/raftsim"
 )
 
 const staleRead = `
@@ -49,7 +50,7 @@ var scripts = map[string]func(*testing.T){
 	},
 	"constant":    func(t *testing.T) { Scenario(t, scriptInOtherFile) },
 	"built":       func(t *testing.T) { Scenario(t, fmt.Sprintf("run 2s\nmembers %d", 0)) }, // # built
-	"built blank": func(t *testing.T) { Scenario(t, "\nrun 2s\n"+"members 0\n") },
+	"built blank": func(t *testing.T) { Scenario(t, "\nrun 2s\n"+"run 3s\n") },
 	"empty":       func(t *testing.T) { Scenario(t, "") },
 	"expectation": func(t *testing.T) {
 		Scenario(t, `
@@ -58,16 +59,31 @@ var scripts = map[string]func(*testing.T){
 			at 2s client you get y
 			at 3s restart
 			run 4s
-			expect value x 2 # expectation`, Seeds(3))
+			expect value "x" '2' # expectation`, Seeds(3))
 	},
 	"bug":         func(t *testing.T) { Scenario(t, staleRead, Bug("local-leader-read"), Seeds(10)) },
 	"rule":        func(t *testing.T) { Scenario(t, staleRead, Bug("rule quorum true"), Seeds(2)) },
 	"unknown bug": func(t *testing.T) { Scenario(t, staleRead, Bug("no-such-bug")) },
 	"check":       func(t *testing.T) { Scenario(t, staleRead, Check(neverWritten), Seeds(2)) },
-	"idle":        func(t *testing.T) { Scenario(t, "run 1s") },
-	"refused":     func(t *testing.T) { Scenario(t, "at 0s client you put x 1\nrun 1ms") },
-	"skipped":     func(t *testing.T) { Scenario(t, "seed 3\nclient A register x\nat 1ms crash leader\nrun 1s") },
-	"no seeds":    func(t *testing.T) { Scenario(t, staleRead, Seeds(0)) },
+	"allowed check": func(t *testing.T) {
+		Scenario(t, staleRead+"\nexpect verdict violation", Check(neverWritten), Seeds(1))
+	},
+	"check after violation": func(t *testing.T) {
+		Scenario(t, "run 1s\nexpect violated CommittedIsDurable\nbenign\nat 0s timeout S1", Bug("quorum-miscounted"),
+			Check(func(*raftsim.World) error { return os.ErrInvalid }))
+	},
+	"fatal check": func(t *testing.T) {
+		Scenario(t, staleRead, Seeds(2), Check(func(w *raftsim.World) error {
+			if w.Config().Seed == 1 {
+				t.Fatal("my assertion")
+			}
+			return nil
+		}))
+	},
+	"idle":     func(t *testing.T) { Scenario(t, "run 1s") },
+	"refused":  func(t *testing.T) { Scenario(t, "at 0s client you put x 1\nrun 1ms") },
+	"skipped":  func(t *testing.T) { Scenario(t, "seed 3\nclient A register x\nat 1ms crash leader\nrun 1s") },
+	"no seeds": func(t *testing.T) { Scenario(t, staleRead, Seeds(0)) },
 	"one variant": func(t *testing.T) {
 		Scenario(t, "run 1s\nexpect leader any\nvariant up\nvariant down\nwith at 0s crash S1 S2", Seeds(2))
 	},
@@ -104,25 +120,28 @@ func lineOf(t *testing.T, file, comment string) position {
 func TestScenarioFailures(t *testing.T) {
 	at := func(comment string) string { return lineOf(t, "scenario_test.go", comment).String() + ": " }
 	for name, want := range map[string]string{
-		"typo":        at("typo") + `at: .*did you mean "crash"`,
-		"first line":  at("first line") + "members",
-		"version":     at("version") + `version "2"`,
-		"duplicate":   at("duplicate") + fmt.Sprint("run is already on line ", lineOf(t, "scenario_test.go", "original").line),
-		"variant":     at("variant") + `variant "small"`,
-		"constant":    lineOf(t, "bugs_test.go", "constant").String() + ": members",
-		"built":       at("built") + `line 2 of the scenario: members.*\n\s+members 0\n`,
-		"built blank": `line 3 of the scenario: members.*\n\s+members 0\n`,
-		"empty":       "line 1 of the scenario: the length of the run is missing",
-		"expectation": at("expectation") + `seed 0: expect value x 2: it is "1"(?s:.*)put x 1\n.*get y\n\s+run 4s`,
-		"bug":         `not linearizable(?s:.*)bug local-leader-read(?s:.*)Porcupine's visualization: /`,
-		"rule":        "smallest(?s:.*)rule quorum true",
-		"unknown bug": `unknown bug "no-such-bug"`,
-		"check":       "neverWritten is violated(?s:.*)smallest",
-		"idle":        "NO VERDICT.*nothing was tested",
-		"refused":     "NO VERDICT.*no operation had a response",
-		"skipped":     "NO VERDICT: seed 3: at 1ms crash leader",
-		"no seeds":    "there is no seed to test",
-		"one variant": `FAIL: TestScript/down(?s:.*)at 0s crash S1 S2`,
+		"typo":                  at("typo") + `at: .*did you mean "crash"`,
+		"first line":            at("first line") + "members",
+		"version":               at("version") + `version "2"`,
+		"duplicate":             at("duplicate") + fmt.Sprint("run is already on line ", lineOf(t, "scenario_test.go", "original").line),
+		"variant":               at("variant") + `variant "small"`,
+		"constant":              lineOf(t, "bugs_test.go", "constant").String() + ": members",
+		"built":                 at("built") + `members.*\n\s+members 0\n`,
+		"built blank":           `run is already on line 2\n\s+run 3s\n`,
+		"empty":                 "the length of the run is missing",
+		"expectation":           at("expectation") + `seed 0: expect value x 2: it is "1"(?s:.*)put x 1\n.*get y\n\s+run 4s`,
+		"bug":                   `not linearizable(?s:.*)bug local-leader-read(?s:.*)Porcupine's visualization: /`,
+		"rule":                  "smallest(?s:.*)rule quorum true",
+		"unknown bug":           `unknown bug "no-such-bug"`,
+		"check":                 "neverWritten is violated(?s:.*)smallest",
+		"allowed check":         "expect verdict violation does not hold",
+		"check after violation": "is violated: invalid argument",
+		"fatal check":           "no verdict: with seed 1, the run did not finish",
+		"idle":                  "NO VERDICT.*nothing was tested",
+		"refused":               "NO VERDICT.*no operation had a response",
+		"skipped":               "NO VERDICT: seed 3: at 1ms crash leader",
+		"no seeds":              "there is no seed to test",
+		"one variant":           `FAIL: TestScript/down(?s:.*)at 0s crash S1 S2`,
 	} {
 		out, _ := runInjected(t, name, "^TestScript$")
 		if !regexp.MustCompile(want).MatchString(out) || strings.Contains(out, "TestScript/up") {

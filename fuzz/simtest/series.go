@@ -5,7 +5,6 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
 
 	"github.com/castaway-kv/castaway/internal/english"
@@ -23,15 +22,15 @@ type series struct {
 	// callSite is saved because failures are reported from other goroutines, where t.Helper can't find it.
 	callSite position
 	// The signature of a failure in suite says what failed, such as the violated property.
-	suite *seedtest.Suite[*seedtest.Outcome]
+	suite *seedtest.Suite[*result]
+}
 
-	mu sync.Mutex
-	// gaps holds the checks that each seed hasn't made.
-	gaps map[uint64][]check.Gap
-	// porcupineVerdicts counts the runs in which porcupine has decided a history with at least one operation.
-	porcupineVerdicts int
-	// hasPorcupineGivenUp is set if it has left a history undecided.
-	hasPorcupineGivenUp bool
+// result is the outcome of one run.
+type result struct {
+	seedtest.Outcome
+	// gaps holds the checks that the run hasn't made.
+	gaps      []check.Gap
+	porcupine crosscheck.Report
 }
 
 // These are warnings about a test that passes.
@@ -47,26 +46,8 @@ func (s *series) newSuite(t *testing.T) {
 	if s.seeds != nil {
 		count = *s.seeds
 	}
-	s.suite = gotest.NewSuite[*seedtest.Outcome](t, count)
+	s.suite = gotest.NewSuite[*result](t, count)
 	s.suite.KeepGoing = true // another seed may violate another property
-}
-
-// add records the results of a run.
-func (s *series) add(o *seedtest.Outcome, gaps []check.Gap, porcupine crosscheck.Report) {
-	s.suite.Add(o)
-
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.gaps == nil {
-		s.gaps = map[uint64][]check.Gap{}
-	}
-	s.gaps[o.Seed] = gaps
-	if hasVerdict(porcupine) {
-		s.porcupineVerdicts++
-	}
-	if porcupine.Porcupine.Result == linearize.Undecided {
-		s.hasPorcupineGivenUp = true
-	}
 }
 
 // hasVerdict reports whether porcupine has decided a history that wasn't empty.
@@ -87,41 +68,38 @@ func (s *series) conclude(t *testing.T) (summary string) {
 	t.Helper()
 	c := gotest.Conclude(t, "simtest", s.suite)
 	results := s.suite.Results()
-	if c.Verdict == seedtest.Passed && s.reportGaps(t) {
-		if s.porcupineVerdicts == 0 && s.hasPorcupineGivenUp {
-			gotest.Announce(t, porcupineWarning)
+
+	var tally check.Tally
+	failures := map[string]int{}
+	verdicts, hasGivenUp := 0, false
+	for _, r := range results {
+		tally.Add(r.Seed, r.gaps)
+		if r.Verdict == seedtest.Failed {
+			failures[r.Signature[0]]++
 		}
-		return fmt.Sprintf("simtest: %s passed. Porcupine reached a verdict in %s of %s.",
-			english.Count(len(c.Tested), "run"), english.Number(s.porcupineVerdicts), english.Number(len(results)))
+		if hasVerdict(r.porcupine) {
+			verdicts++
+		}
+		hasGivenUp = hasGivenUp || r.porcupine.Porcupine.Result == linearize.Undecided
 	}
 
-	failures := map[string]int{}
-	for _, o := range results {
-		if o.Verdict == seedtest.Failed {
-			failures[o.Signature[0]]++
-		}
-	}
 	for _, failure := range slices.Sorted(maps.Keys(failures)) {
 		t.Logf("%d of %d runs fail: %s", failures[failure], len(results), failure)
 	}
-	return ""
-}
-
-// reportGaps lists what some runs have left unchecked, such as a fault that didn't happen. If that leaves the series
-// without a verdict, it fails t and returns false.
-func (s *series) reportGaps(t *testing.T) bool {
-	t.Helper()
-	var tally check.Tally
-	for _, seed := range slices.Sorted(maps.Keys(s.gaps)) {
-		tally.Add(seed, s.gaps[seed])
+	if c.Verdict != seedtest.Passed {
+		return ""
 	}
-
 	if g := tally.Missing(); g != nil {
 		t.Errorf("simtest: NO VERDICT: %v", g)
-		return false
+		return ""
 	}
+
 	for _, g := range tally.Groups {
 		gotest.Announce(t, "simtest: ?  "+g.String())
 	}
-	return true
+	if verdicts == 0 && hasGivenUp {
+		gotest.Announce(t, porcupineWarning)
+	}
+	return fmt.Sprintf("simtest: %s passed. Porcupine reached a verdict in %s of %s.",
+		english.Count(len(c.Tested), "run"), english.Number(verdicts), english.Number(len(results)))
 }

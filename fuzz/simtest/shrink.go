@@ -46,7 +46,8 @@ func shrinkCase(c *fuzz.Case, o fuzz.Outcome) *shrink.Shrinker {
 	}
 
 	// The shrinker can do more with a case that is a plain scenario.
-	plain := fuzz.Case{Config: c.Config, Length: c.Length, Bug: c.Bug, CrossCheck: o.IsCastawayBug()}
+	plain := *c
+	plain.Check, plain.CrossCheck = nil, o.IsCastawayBug()
 	if _, err := plain.Text(); err == nil {
 		if same, _ := fuzz.Run(&plain); same.Property == o.Property {
 			x, o = plain, same

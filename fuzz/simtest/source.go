@@ -3,8 +3,10 @@ package simtest
 import (
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -14,114 +16,79 @@ import (
 
 // source is the text of a scenario in a Go test.
 type source struct {
-	text string
 	// call is where the test passes the text to Scenario.
 	call position
+	// file is the Go file that contains the text, or "" if there is none, as for a text that was built at run time.
+	file string
+	// parsed has the same line numbers as file.
+	parsed *scenario.Scenario
 }
 
-// parse returns the scenario's variants, or a message that locates its first mistake.
-func (s *source) parse() (variants []scenario.Variant, problem string) {
-	variants, err := s.parseAt(1)
-	if err == nil {
-		return variants, ""
-	}
+// versionLine matches a text that begins with a version line, and captures the lines above it and that line.
+var versionLine = regexp.MustCompile(`^((?:\s|#.*\n)*)(castaway\b.*)`)
 
-	start, isInFile := s.locate()
-	if isInFile {
-		_, err = s.parseAt(start.line) // a message can mention another line
+// parse returns the variants of text. Its error begins with the position of the first mistake.
+func (s *source) parse(text string) (variants []scenario.Variant, err error) {
+	start := s.locate(text)
+	s.file = start.file
+
+	// The parser needs the version in line 1, so the user's own version line moves there.
+	version, versionAt := "castaway 1", start.line
+	if m := versionLine.FindStringSubmatch(text); m != nil {
+		version, versionAt = m[2], start.line+strings.Count(m[1], "\n")
+		text = m[1] + text[len(m[0]):]
+	}
+	if !strings.HasPrefix(text, "\n") { // line 1 is taken
+		start.line = max(start.line, 2)
+	}
+	text = version + strings.Repeat("\n", start.line-1) + text
+
+	if s.parsed, err = scenario.Parse(text); err == nil {
+		variants, err = s.parsed.Variants()
 	}
 	mistake, ok := errors.AsType[*scenario.Error](err)
 	switch {
 	case !ok:
-		return nil, fmt.Sprintf("%v: %v", s.call, err)
-	case isInFile:
-		return nil, fmt.Sprintf("%v: %s", position{start.file, max(start.line, mistake.Line)}, mistake.Text)
+		return variants, err
+	case s.file != "":
+		return nil, fmt.Errorf("%v: %s", position{s.file, max(versionAt, mistake.Line)}, mistake.Text)
 	}
-
-	lines := strings.Split(s.text, "\n")
-	line := min(mistake.Line, len(lines))
-	return nil, fmt.Sprintf("%v: line %d of the scenario: %s\n%s",
-		s.call, line, mistake.Text, indent(escape.Line(strings.TrimSpace(lines[line-1]))))
+	line := strings.Split(text, "\n")[mistake.Line-1]
+	return nil, fmt.Errorf("%v: %s\n%s", s.call, mistake.Text, indent(escape.Line(strings.TrimSpace(line))))
 }
 
-// parseAt parses the text as if it began at line first of a file. The line of an error refers to that file.
-func (s *source) parseAt(first int) ([]scenario.Variant, error) {
-	// The parser needs the version in line 1, so the user's own version line moves there.
-	version := "castaway 1"
-	lines := strings.Split(s.text, "\n")
-	start := slices.IndexFunc(lines, func(line string) bool {
-		code, _, _ := strings.Cut(line, "#")
-		return strings.TrimSpace(code) != ""
-	})
-	if start >= 0 && strings.Fields(lines[start])[0] == "castaway" {
-		version, lines[start] = lines[start], ""
-	}
-
-	// Unless the first line is empty, there is no room for the version above line 1.
-	padding := max(1, first-1)
-	if first == 1 && strings.TrimSpace(lines[0]) == "" {
-		padding = 0
-		lines[0] = ""
-	}
-	sc, err := scenario.Parse(version + strings.Repeat("\n", padding) + strings.Join(lines, "\n"))
-	var variants []scenario.Variant
-	if err == nil {
-		variants, err = sc.Variants()
-	}
-
-	if mistake, ok := errors.AsType[*scenario.Error](err); ok && mistake.Line <= 1 {
-		mistake.Line = first + max(0, start)
-	} else if ok {
-		mistake.Line += first - 1 - padding
-	}
-	return variants, err
-}
-
-// locate returns where the text begins as a raw string in the caller's package. It returns false if there is no such
-// string, as for a text that was built at run time.
-func (s *source) locate() (position, bool) {
-	if s.text == "" {
-		return position{}, false
-	}
-
+// locate returns where text begins as a raw string in the caller's package, or line 1 without a file.
+func (s *source) locate(text string) position {
 	dir := filepath.Dir(s.call.file)
 	if !filepath.IsAbs(dir) { // because of -trimpath
 		dir = "."
 	}
-	names := []string{filepath.Base(s.call.file)}
-	entries, _ := os.ReadDir(dir) // the test may run without its source
-	for _, entry := range entries {
-		if filepath.Ext(entry.Name()) == ".go" {
-			names = append(names, entry.Name())
-		}
-	}
+	names, _ := fs.Glob(os.DirFS(dir), "*.go") // the test may run without its source
 
-	for _, name := range names {
+	for _, name := range slices.Insert(names, 0, filepath.Base(s.call.file)) {
 		data, _ := os.ReadFile(filepath.Join(dir, name))
 		code := strings.ReplaceAll(string(data), "\r", "") // as the compiler does in a raw string
-		parts := strings.Split(code, "`"+s.text+"`")
+		parts := strings.Split(code, "`"+text+"`")
 
 		// Of several copies, take the first that doesn't precede the call, or else the last.
 		at := position{name, 1}
 		for i, before := range parts[:len(parts)-1] {
 			at.line += strings.Count(before, "\n")
-			if at.line >= s.call.line || i == len(parts)-2 {
-				return at, true
+			if text != "" && (at.line >= s.call.line || i == len(parts)-2) {
+				return at
 			}
-			at.line += strings.Count(s.text, "\n")
+			at.line += strings.Count(text, "\n")
 		}
 	}
-	return position{}, false
+	return position{line: 1}
 }
 
-// find returns the position of a statement, or that of the call if the statement isn't in a Go file.
+// find returns the position of a statement in canonical form, or that of the call if the statement isn't in a Go file.
 func (s *source) find(statement string) position {
-	i := slices.IndexFunc(strings.Split(s.text, "\n"), func(line string) bool {
-		code, _, _ := strings.Cut(line, "#")
-		return strings.Join(strings.Fields(code), " ") == statement
-	})
-	if start, ok := s.locate(); ok && i >= 0 {
-		return position{start.file, start.line + i}
+	for i, st := range slices.Collect(s.parsed.Statements()) {
+		if s.file != "" && st.Text() == statement {
+			return position{s.file, i + 1}
+		}
 	}
 	return s.call
 }
