@@ -181,7 +181,7 @@ const ERRORS: ((message: string, revision: number) => StoreError)[] = [
     new NoSpaceError(
       `${message}: the quota (256 MiB by default; see status()) or the disk is too small for the keys ` +
         "and their history; delete keys and call reclaimSpace(), which discards all history; " +
-        "if the store was set to keep more history, open it once with history: 0; " +
+        "if its history setting keeps too much, open the store with history: 0; " +
         MIN_BROWSER_SPACE,
     ),
   (message) =>

@@ -49,6 +49,8 @@ test("no error code of Node crashes the module, and an unusual one keeps its mes
     messages.set(code, await open(path.join(root, "refused")).then(() => "opened", String));
   }
 
+  expect(messages.get("ENOSPC")).toMatch(/^NoSpaceError: the disk is full.*refused/);
+  messages.delete("ENOSPC");
   expect([...messages].filter(([, message]) => !/^UnavailableError: .*mkdir /.test(message))).toEqual([]);
   expect(messages.get("EROFS")).toContain("Read-only file system");
   expect(messages.get("EREMOTEIO")).toContain("I/O error (EREMOTEIO: injected)");
