@@ -2,7 +2,6 @@ package simtest
 
 import (
 	"fmt"
-	"strings"
 	"testing"
 
 	"github.com/castaway-kv/castaway/fuzz"
@@ -12,9 +11,7 @@ import (
 	"github.com/castaway-kv/castaway/linearize/crosscheck"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
-	"github.com/castaway-kv/castaway/raftsim/bugs"
 	"github.com/castaway-kv/castaway/raftsim/check"
-	"github.com/castaway-kv/castaway/raftsim/rule"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 )
 
@@ -43,7 +40,7 @@ func Scenario(t *testing.T, text string, options ...Option) {
 	for _, v := range variants {
 		test := func(t *testing.T) {
 			t.Helper()
-			s := &script{source: source, scenario: withBug(t, v.Scenario, settings.bug())}
+			s := &script{source: source, scenario: settings.injectBug(t, v.Scenario)}
 			s.settings, s.testName, s.callSite = settings, t.Name(), source.call
 			s.test(t)
 		}
@@ -53,23 +50,6 @@ func Scenario(t *testing.T, text string, options ...Option) {
 			t.Run(v.Name, test)
 		}
 	}
-}
-
-// withBug returns s with the named bug in place of its own, unless the name is "".
-func withBug(t *testing.T, s *scenario.Scenario, name string) *scenario.Scenario {
-	t.Helper()
-	if name == "" {
-		return s
-	}
-	if !rule.IsStatement(name) {
-		name = "bug " + name
-	}
-
-	s, err := s.WithoutBug().WithChanges(strings.Split(name, bugs.Separator))
-	if err != nil {
-		t.Fatalf("simtest: %v", err)
-	}
-	return s
 }
 
 // script is the test of one scenario.

@@ -28,11 +28,13 @@ import (
 	"fmt"
 	"path/filepath"
 	"runtime"
+	"strings"
 
-	"github.com/castaway-kv/castaway/internal/syntax"
+	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/bugs"
 	"github.com/castaway-kv/castaway/raftsim/rule"
+	"github.com/castaway-kv/castaway/raftsim/scenario"
 )
 
 // Option configures [Scenario], [New], or [Run]. An option that doesn't apply fails the test.
@@ -88,9 +90,8 @@ func readOptions(t TB, options []Option, isOneRun bool) (s settings) {
 	case len(s.bugs) > 1:
 		t.Fatalf("simtest: a run can have only one Bug: use a subtest for each")
 	case len(s.bugs) == 1:
-		if err := validateBug(s.bug()); err != nil {
-			t.Fatalf("simtest: %v", err)
-		}
+		empty, _ := scenario.Parse("castaway 1\nrun 1s")
+		s.injectBug(t, empty) // the parser knows which names are valid
 	}
 	return s
 }
@@ -103,19 +104,22 @@ func (s *settings) bug() string {
 	return s.bugs[0]
 }
 
-func validateBug(name string) error {
-	if rule.IsStatement(name) {
-		return bugs.InstallRules(new(raftsim.Config), name)
+// injectBug returns sc with the test's bug, if it has one, in place of its own.
+func (s *settings) injectBug(t TB, sc *scenario.Scenario) *scenario.Scenario {
+	t.Helper()
+	if len(s.bugs) == 0 {
+		return sc
 	}
-	if _, ok := bugs.Find(name); ok {
-		return nil
+	lines := []string{"bug " + kv.Quote(s.bug())}
+	if rule.IsStatement(s.bug()) {
+		lines = strings.Split(s.bug(), bugs.Separator)
 	}
 
-	var names []string
-	for _, b := range bugs.All() {
-		names = append(names, b.Name)
+	sc, err := sc.WithoutBug().WithChanges(lines)
+	if err != nil {
+		t.Fatalf("simtest: %v", err)
 	}
-	return syntax.UnknownWord("bug", name, names)
+	return sc
 }
 
 // position is a line in a Go file.
