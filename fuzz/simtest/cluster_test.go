@@ -382,6 +382,10 @@ func TestProperty(t *testing.T) {
 		"panic": putThen(func(_ *rapid.T, value string) { _ = value[0] }),
 		"check": func(t *rapid.T) { _ = New(t, 3, Check(neverWritten)).Put("k", "v") },
 		"idle":  func(t *rapid.T) { New(t, 1) },
+		"beside an idle cluster": func(t *rapid.T) {
+			_ = New(t, 3, Check(neverWritten)).Put("k", "v")
+			New(t, 1)
+		},
 		"impossible faults": func(t *rapid.T) {
 			c := New(t, 1)
 			_ = c.Put("k", "v")
@@ -399,11 +403,12 @@ func TestProperty(t *testing.T) {
 func TestPropertyFailures(t *testing.T) {
 	t.Chdir(t.TempDir()) // for rapid's fail files
 	for bug, want := range map[string]string{
-		"assertion":         `my assertion(?s:.*)manual\n.*\n +at \w+ client c1@leader put k \S+ #.*\n +run `,
-		"panic":             `index out of range(?s:.*)put k (''|"")`,
-		"check":             "neverWritten is violated(?s:.*)settle",
-		"idle":              "only generated 0 valid tests",
-		"impossible faults": "only generated 0 valid tests",
+		"assertion":              `my assertion(?s:.*)manual\n.*\n +at \w+ client c1@leader put k \S+ #.*\n +run `,
+		"panic":                  `index out of range(?s:.*)put k (''|"")`,
+		"check":                  "neverWritten is violated(?s:.*)settle",
+		"beside an idle cluster": "neverWritten is violated",
+		"idle":                   "only generated 0 valid tests",
+		"impossible faults":      "only generated 0 valid tests",
 	} {
 		out, temp := runInjected(t, bug, "^TestProperty$", "-rapid.seed=1", "-rapid.checks=10")
 		wantReports := 1

@@ -60,6 +60,9 @@ func report(t TB, heading string, c *fuzz.Case, text string, violation *runpage.
 	if s != nil {
 		file := syntax.ShellQuote(gotest.SaveReport(t, ".scenario", []byte(text)))
 		fmt.Fprintf(&out, "To replay it: castaway run %s\nTo watch it: castaway play %[1]s\n", file)
+		if violation == nil {
+			out.WriteString("The replay doesn't include your test's assertions, so it might pass.\n")
+		}
 	}
 	_, _ = fmt.Fprintln(t.Output(), indent(strings.TrimSuffix(out.String(), "\n")))
 }

@@ -65,7 +65,7 @@ func (c *Cluster) finish() {
 	case c.t.Failed(): // in a function that was passed to Go
 		c.t.Fatalf("simtest: the test failed while the cluster was recovering")
 	case c.property != nil && (untested != "" || !hasVerdict(facts.CrossCheck)):
-		c.property.Skip("simtest: ", cmp.Or(untested, facts.CrossCheck.String()))
+		c.skipCase(cmp.Or(untested, facts.CrossCheck.String()))
 	case untested != "":
 		c.isUntested = true
 		c.t.Fatalf("simtest: NO VERDICT: %s", untested)
@@ -76,6 +76,9 @@ func (c *Cluster) finish() {
 		c.t.Logf("simtest: %v", x)
 	}
 }
+
+// skipCase makes rapid discard the current case. panicOrigin knows its name.
+func (c *Cluster) skipCase(reason string) { c.property.Skip("simtest: ", reason) }
 
 // whyUntested explains why the test's own calls have tested nothing, or returns "".
 func (c *Cluster) whyUntested() string {
@@ -155,7 +158,8 @@ func (c *Cluster) toCase() fuzz.Case {
 }
 
 // panicOrigin returns the function that began the panic which this goroutine is handling, or "" if there is none. A
-// cleanup function can't use recover to find that out.
+// cleanup function can't use recover to find that out. The panic of skipCase doesn't count, because the case's other
+// clusters must still be checked.
 func panicOrigin() (function string) {
 	callers := make([]uintptr, 256)
 	frames := runtime.CallersFrames(callers[:runtime.Callers(0, callers)])
@@ -163,6 +167,9 @@ func panicOrigin() (function string) {
 	for more := true; more; {
 		var frame runtime.Frame
 		frame, more = frames.Next()
+		if strings.HasSuffix(frame.Function, "(*Cluster).skipCase") {
+			return ""
+		}
 		if previous.IsPanic() {
 			function = frame.Function
 		}
