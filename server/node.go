@@ -114,8 +114,8 @@ func (n *Node) Export(ctx context.Context, w io.Writer) error { return n.inner()
 
 // Import fills a new store from the output of [Node.Export]. The import is atomic, and other writes wait for it to
 // finish. The store becomes an exact copy, and also takes over the export's history setting unless it has been given
-// one other than the default of Open. Leases continue as they would after a restart. If the export has authentication enabled, the caller must
-// either be root in the exported data or use [WithFullAccess].
+// one other than the default of Open. Leases continue as they would after a restart. If the export has authentication
+// enabled, the caller must either be root in the exported data or use [WithFullAccess].
 //
 // Import fails if the data exceeds the quota. It can also return ErrNotNew, ErrRevisionTooHigh, kv.ErrNoSpace,
 // ErrUnknownVersion, mvcc.ErrDamaged, or an error from reading r. If the disk fails or times out, the node stops, and

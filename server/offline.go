@@ -31,8 +31,8 @@ func Verify(path string) (Report, error) {
 	return Report(report), err
 }
 
-// SafeRestart is the bump with which [Restore] moves the store past every revision that its clients might have seen since
-// the backup, as a repair does. It also invalidates their tokens.
+// SafeRestart is the bump with which [Restore] moves the store past every revision that its clients might have seen
+// since the backup, as a repair does. It also invalidates their tokens.
 const SafeRestart = standalone.SafeRestart
 
 // Restore creates a data directory at path containing state and its history setting, with new cluster and member IDs.

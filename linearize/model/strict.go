@@ -12,8 +12,8 @@ import (
 // changedSet is the result of an add or a remove in the strict reading: whether it changed the set.
 type changedSet bool
 
-// neverRan matches the errors of a dequeue or pop that didn't reach the data. Any other might mean that it found nothing,
-// so an unfamiliar wording leads to a question instead of a pass.
+// neverRan matches the errors of a dequeue or pop that didn't reach the data. Any other might mean that it found
+// nothing, so an unfamiliar wording leads to a question instead of a pass.
 var neverRan = regexp.MustCompile(`(?i)connect|timed?.?out|unavailable|leader`)
 
 // ReadStrictly interprets the responses that might say more than whether an operation took effect: a boolean from a

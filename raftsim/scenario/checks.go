@@ -87,7 +87,7 @@ func (r *Result) applyToViolation(c check.Check) check.Check {
 	switch {
 	case !r.allowsVerdict():
 		if r.VerdictName() == verdictExcused {
-			c.Detail = "a fault beyond the model might explain this; to allow that, " + r.formatVerdictEdit(verdictExcused)
+			c.Detail = "a fault beyond the model may explain it; to allow that, " + r.formatVerdictEdit(verdictExcused)
 		}
 	case r.expectsViolationOf(c.Subject):
 		c.Result = linearize.Holds

@@ -118,8 +118,8 @@ func (a *Authenticator) Identify(ctx context.Context) context.Context {
 	return ctx
 }
 
-// Expiry returns when the token of the gRPC call of ctx will expire, or the zero time if that isn't fixed. A simple token
-// has no such time, because using it renews it.
+// Expiry returns when the token of the gRPC call of ctx will expire, or the zero time if that isn't fixed. A simple
+// token has no such time, because using it renews it.
 func (a *Authenticator) Expiry(ctx context.Context) time.Time {
 	token, _ := tokenOf(ctx)
 	if tokens, ok := a.Tokens.(ExpiringTokens); ok {

@@ -171,8 +171,8 @@ func rejectEtcdDir(dir string) error {
 		"choose another one with --data-dir, and use castaway restore to import etcd's data", dir)
 }
 
-// peerURLsFile remembers Config.PeerURLs. Installers such as k3s give them only at the first start, and later find their
-// member by them.
+// peerURLsFile remembers Config.PeerURLs. Installers such as k3s give them only at the first start, and later find
+// their member by them.
 var peerURLsFile = files.Optional{Name: "peer-urls", IsOwn: func(text []byte) bool {
 	urls := strings.Fields(string(text))
 	_, err := parseEndpoints("", urls)

@@ -60,7 +60,8 @@ type compactor struct {
 	// log is throttled, because a short retention makes compactions frequent.
 	log *throttle.Log
 	// mayCompact is set by the first write of a client, because a process that only reads must leave the history alone.
-	// Imports, expiring leases, and maintenance don't count. A server that was told to compact has it set from the start.
+	// Imports, expiring leases, and maintenance don't count. A server that was told to compact has it set from the
+	// start.
 	mayCompact atomic.Bool
 	// isDue makes the next write check the history. That visits all watch streams, which is too slow for every write.
 	isDue atomic.Bool

@@ -38,7 +38,8 @@ func (n *Node) Export(ctx context.Context, w io.Writer) error {
 // the history setting out of the state, because a data directory keeps that in historyFile.
 func prepareImport(state *machine.Machine, bump kv.Revision) (historySetting string, err error) {
 	if revision := state.Store().Revision(); revision > maxImportedRevision-bump {
-		return "", fmt.Errorf("the store would begin at revision %d: %w", uint64(revision)+uint64(bump), ErrRevisionTooHigh)
+		return "", fmt.Errorf("the store would begin at revision %d: %w",
+			uint64(revision)+uint64(bump), ErrRevisionTooHigh)
 	}
 	if revision := new(state.Auth()).Revision(); revision > maxImportedRevision {
 		return "", fmt.Errorf("the users and roles are at revision %d: %w", revision, ErrRevisionTooHigh)

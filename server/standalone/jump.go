@@ -35,7 +35,7 @@ func unusedRevision(used kv.Revision, now time.Time) kv.Revision {
 		return clock
 	}
 
-	// Either the clock is wrong or the store is ahead of it. Add what etcd recommends for a restore, and the clock's last
-	// ten digits so that two rollbacks to the same state still get different revisions.
+	// Either the clock is wrong or the store is ahead of it. Add what etcd recommends for a restore, and the clock's
+	// last ten digits so that two rollbacks to the same state still get different revisions.
 	return used + 1e9 + kv.Revision(uint64(clock)%1e10)
 }

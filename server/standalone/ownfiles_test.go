@@ -88,7 +88,7 @@ func TestRepairLeavesUsersFilesAlone(t *testing.T) {
 	put(t, n, "k", "kept")
 	put(t, n, "k", "DAMAGED")
 	dir := t.TempDir()
-	damagedAt(t, n, "DAMAGED").write(t, dir)
+	damagedFiles(t, n).write(t, dir)
 
 	inTheWay := plantFiles(t, dir, "restore.part/notes")
 	if _, err := PlanRepair(dir); err == nil || !strings.Contains(err.Error(), "restore.part is in the way") {

@@ -138,7 +138,8 @@ func (r *RepairPlan) salvageState() error {
 		return nil
 	}
 
-	// A store that has a root user needs just one entry to enable authentication, and that one might be the damaged one.
+	// A store that has a root user needs just one entry to enable authentication, and that one might be the damaged
+	// one.
 	hadAuth := log.Marker.HadAuth || new(state.Auth()).User(auth.Root) != nil
 	r.LosesAuth = !r.AuthEnabled && (hadAuth || slices.ContainsFunc(readable.Entries, showsAuth))
 

@@ -15,9 +15,10 @@ import (
 	"github.com/castaway-kv/castaway/server/internal/files"
 )
 
-// damagedAt closes n and returns its files, with the record that contains text damaged.
-func damagedAt(t *testing.T, n *Node, text string) image {
+// damagedFiles closes n and returns its files, with the record that contains "DAMAGED" damaged.
+func damagedFiles(t *testing.T, n *Node) image {
 	t.Helper()
+	const text = "DAMAGED"
 	if err := n.Close(); err != nil {
 		t.Fatal(err)
 	}
@@ -54,7 +55,7 @@ func TestClientsFromBeforeRepairNoticeIt(t *testing.T) {
 	put(t, before, "balance", "90")
 	seen := before.Status().Revision
 
-	n := openRepaired(t, damagedAt(t, before, "DAMAGED"))
+	n := openRepaired(t, damagedFiles(t, before))
 	put(t, n, "other", "x")
 	put(t, n, "balance", "5")
 
@@ -86,7 +87,7 @@ func TestRepeatedRepairsReuseNoRevision(t *testing.T) {
 			}
 			highest = n.Status().Revision
 			time.Sleep(time.Millisecond)
-			return damagedAt(t, n, "DAMAGED")
+			return damagedFiles(t, n)
 		}
 
 		first := use(open(t, Config{Dir: t.TempDir()}))
@@ -124,7 +125,7 @@ func TestRepairsUnderHeavyWritesStayShort(t *testing.T) {
 			}
 			highest := n.Status().Revision
 
-			n = openRepaired(t, damagedAt(t, n, "DAMAGED"))
+			n = openRepaired(t, damagedFiles(t, n))
 			if got := n.Status().Compacted; got <= highest || got >= minLongRevision {
 				t.Fatalf("after revision %d, the store is compacted at %d", highest, got)
 			}
@@ -206,7 +207,7 @@ func TestRepairKeepsProtectedStoreClosed(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			damaged := damagedAt(t, n, "DAMAGED")
+			damaged := damagedFiles(t, n)
 			for _, edit := range c.edits {
 				edit(damaged)
 			}
@@ -252,7 +253,7 @@ func TestRepairInvalidatesTokens(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	n := openRepaired(t, damagedAt(t, before, "DAMAGED"))
+	n := openRepaired(t, damagedFiles(t, before))
 	addAnn(n)
 	if err := get(n, token); !errors.Is(err, auth.ErrOldRevision) {
 		t.Errorf("the old token gets %v", err)

@@ -73,7 +73,7 @@ func (n *Node) chooseHistory(isNew bool) {
 	data, err := historyFile.Read(c.Dir)
 	if !isNew && !errors.Is(err, fs.ErrNotExist) {
 		if remembered, err = decodeCompaction(string(data)); err != nil && !isExplicit {
-			c.Log.Warn("keeping all history because "+files.HistoryFile+" is unreadable; choose a setting to replace it",
+			c.Log.Warn("keeping all history because "+files.HistoryFile+" is unreadable: choose a setting",
 				"data-dir", c.Dir, "error", err)
 		}
 	}
@@ -101,8 +101,9 @@ func (n *Node) saveHistory() {
 	}
 }
 
-// prepareHistory saves the history setting of a backup that is being imported, so that a crash can't leave its data with
-// another one. The result must be called when the import has ended. Only the default gives way to a backup's setting.
+// prepareHistory saves the history setting of a backup that is being imported, so that a crash can't leave its data
+// with another one. The result must be called when the import has ended. Only the default gives way to a backup's
+// setting.
 func (n *Node) prepareHistory(setting string) (finish func(isImported bool)) {
 	if setting == "" || !n.history().Recent || n.config.Compaction.Recent {
 		return func(bool) {}
