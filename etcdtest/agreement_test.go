@@ -11,6 +11,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"pgregory.net/rapid"
 
+	"github.com/castaway-kv/castaway/etcdtest/internal/config"
 	"github.com/castaway-kv/castaway/etcdtest/internal/explore"
 	"github.com/castaway-kv/castaway/etcdtest/internal/outcome"
 	"github.com/castaway-kv/castaway/internal/depth"
@@ -159,10 +160,10 @@ func TestRunAndExploreAgree(t *testing.T) {
 	distinct := 0
 	rapid.Check(t, func(rt *rapid.T) {
 		p := drawProgram(rt)
-		s := settings{maxFaults: 1, maxDelay: 3 * time.Second}
+		s := config.Settings{MaxFaults: 1, MaxDelay: 3 * time.Second}
 		// causes has the fault for each part of an observation that no schedule has had yet.
 		causes := map[string]string{}
-		for _, s.seed = range rapid.SliceOfN(rapid.Uint64(), 3, 3).Draw(rt, "seeds") {
+		for _, s.Seed = range rapid.SliceOfN(rapid.Uint64(), 3, 3).Draw(rt, "seeds") {
 			for _, f := range runSeed(t, s, nil, func(c *Cluster) { p.run(c) }).Faults {
 				runSeed(t, s, seedtest.Selection{f.ID}, func(c *Cluster) {
 					seen := p.run(c)
@@ -175,7 +176,7 @@ func TestRunAndExploreAgree(t *testing.T) {
 		_, isSilent := causes[outcome.SilentWatch.Name]
 		delete(causes, outcome.SilentWatch.Name)
 		// One outage can make each serializable read stale, and then fail a request. The verdict names its bound.
-		s.maxFaults += strings.Count(fmt.Sprint(p.Verbs[:len(p.Verbs)-1]), "serializable")
+		s.MaxFaults += strings.Count(fmt.Sprint(p.Verbs[:len(p.Verbs)-1]), "serializable")
 		search, isComplete := findSchedule(t, s, func(c *Cluster) bool {
 			seen := p.run(c)
 			delete(causes, seen.requests)

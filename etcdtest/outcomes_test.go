@@ -18,21 +18,22 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.etcd.io/etcd/client/v3/concurrency"
 	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
-
 	"google.golang.org/grpc/metadata"
+	"google.golang.org/grpc/status"
 
 	"github.com/castaway-kv/castaway/etcdtest/faults"
 	"github.com/castaway-kv/castaway/etcdtest/inject"
+	"github.com/castaway-kv/castaway/etcdtest/internal/config"
 	"github.com/castaway-kv/castaway/etcdtest/internal/explore"
 	"github.com/castaway-kv/castaway/etcdtest/internal/outcome"
+	"github.com/castaway-kv/castaway/etcdtest/internal/wire"
 	"github.com/castaway-kv/castaway/internal/golden"
 	"github.com/castaway-kv/castaway/internal/seedtest"
 )
 
 // runSeed calls test on the simulated cluster, and returns the faults that it has had.
-func runSeed(t *testing.T, s settings, only seedtest.Selection, test func(*Cluster)) (r inject.Result) {
-	s.faults = true
+func runSeed(t *testing.T, s config.Settings, only seedtest.Selection, test func(*Cluster)) (r inject.Result) {
+	s.HasFaults = true
 	runInBubble(t, func(t *testing.T) {
 		c := startCluster(t, &s, inject.Config{Only: only})
 		defer c.finish("")
@@ -45,13 +46,13 @@ func runSeed(t *testing.T, s settings, only seedtest.Selection, test func(*Clust
 }
 
 // findSchedule explores test until it returns true.
-func findSchedule(t *testing.T, s settings, test func(*Cluster) bool) (search *explore.Search, isFound bool) {
+func findSchedule(t *testing.T, s config.Settings, test func(*Cluster) bool) (search *explore.Search, isFound bool) {
 	defer explore.UseOneThread()()
 	search = &explore.Search{Limit: 20_000}
 	for next := search.Next(1); len(next) > 0 && !isFound; next = search.Next(1) {
 		runInBubble(t, func(t *testing.T) {
 			config := explore.Config{Schedule: next[0], Progress: new(atomic.Int64)}
-			c := startExploration(t, &s, config, func(_ ending, text string) { panic(text) })
+			c := startExploration(t, &s, config, func(_ wire.Ending, text string) { panic(text) })
 			isFound = test(c)
 			search.Add(c.stopExploration())
 			c.closeClients()
@@ -296,7 +297,7 @@ func TestEachOutcomeOccurs(t *testing.T) {
 
 		t.Run(row.Name, func(t *testing.T) {
 			kind := cmp.Or(row.Kind, faults.LostResponse)
-			s := settings{maxFaults: 1, maxDelay: 3 * time.Second, kinds: faults.Set{With: []faults.Kind{kind}}}
+			s := config.Settings{MaxFaults: 1, MaxDelay: 3 * time.Second, Kinds: faults.Set{With: []faults.Kind{kind}}}
 			if row.Needs != 0 {
 				search, isFound := findSchedule(t, s, func(c *Cluster) bool { return observe(c, 1, attempt) })
 				if !isFound || search.Finished == 1 {
@@ -311,8 +312,8 @@ func TestEachOutcomeOccurs(t *testing.T) {
 			}
 
 			isNeeded := func(k faults.Kind) bool { return k == kind || (row == outcome.ProgramPause && k == faults.LeaseOutage) }
-			s.kinds.Without = slices.DeleteFunc(faults.Kinds(), isNeeded)
-			for ; !isSeen && s.seed < 100; s.seed++ {
+			s.Kinds.Without = slices.DeleteFunc(faults.Kinds(), isNeeded)
+			for ; !isSeen && s.Seed < 100; s.Seed++ {
 				runSeed(t, s, nil, func(c *Cluster) { isSeen = observe(c, 200, attempt) })
 			}
 			if !isSeen {

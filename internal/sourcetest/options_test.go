@@ -16,7 +16,9 @@ func TestSharedOptions(t *testing.T) {
 		dirs                []string
 	}{
 		{"--", `Var\(.*, "%s",`, []string{"cmd/castaway/internal/cluster"}},
-		{"-castaway.", `flag\..*"castaway\.%s",`, []string{"internal/seedtest/gotest", "etcdtest", "rafttest"}},
+		{"-castaway.", `flag\..*"castaway\.%s",`, []string{
+			"internal/seedtest/gotest", "etcdtest/internal/config", "etcdtest/internal/search", "rafttest",
+		}},
 		{"CASTAWAY_", `("|env\.)CASTAWAY_%s\b`, []string{"internal/seedtest", "wasm/npm/src/test"}},
 		{"", `func %s\(.*\) Option`, []string{"etcdtest"}},
 		{"", `checkKeys\(options, \[[^]]*"%s"`, []string{"wasm/npm/src/test"}},

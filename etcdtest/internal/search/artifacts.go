@@ -1,4 +1,4 @@
-package etcdtest
+package search
 
 import (
 	"os"
@@ -29,7 +29,7 @@ func (r *runner) newArtifactDir() (dir string, err error) {
 }
 
 // keepAttachments sets the attributes of x on the test, and returns the result of keepArtifacts.
-func (r *runner) keepAttachments(x *result) string {
+func (r *runner) keepAttachments(x *Run) string {
 	for _, a := range x.attributes {
 		r.t.Attr(a.key, a.value)
 	}
@@ -37,7 +37,7 @@ func (r *runner) keepAttachments(x *result) string {
 }
 
 // keepArtifacts keeps the artifacts of x. It returns a line for the report that says where they are, or "".
-func (r *runner) keepArtifacts(x *result) (text string) {
+func (r *runner) keepArtifacts(x *Run) (text string) {
 	for _, dir := range x.artifacts {
 		r.keptArtifacts.Store(x.artifactRoot, true)
 		text += "Artifacts: " + dir + "\n"
@@ -54,7 +54,7 @@ var (
 )
 
 // addAttachments adds the attributes and the artifact directories that the output of a run mentions.
-func (x *result) addAttachments(output string) {
+func (x *Run) addAttachments(output string) {
 	for _, match := range attributeLine.FindAllStringSubmatch(output, -1) {
 		x.attributes = append(x.attributes, attribute{match[1], match[2]})
 	}

@@ -1,4 +1,4 @@
-package etcdtest
+package search
 
 import (
 	"os"
@@ -43,12 +43,8 @@ func TestPatternOfRaceMatchesNoOtherRace(t *testing.T) {
 	}
 
 	for i, known := range races {
-		var s settings
-		if err := Accept("it is known", string(patternOf(known)))(&s); err != nil {
-			t.Fatal(err)
-		}
 		for j, race := range races {
-			if got := s.accepted[0].pattern.matches(race); got != (i == j) {
+			if got := patternOf(known).Matches(race); got != (i == j) {
 				t.Errorf("%q matches this race: %t\n%s", patternOf(known), got, race)
 			}
 		}

@@ -1,4 +1,4 @@
-package etcdtest
+package search
 
 import "testing"
 
@@ -20,10 +20,8 @@ func TestPatternOf(t *testing.T) {
 			"panic: index out of range [*] at a.go:* in (*Watcher).run",
 		silentFailure + ", and had last logged\na_test.go:3: the check failed": "the check failed",
 	} {
-		var s settings
-		pattern := string(patternOf(failure))
-		if err := Accept("a reason", pattern)(&s); err != nil || pattern != want || !s.accepted[0].pattern.matches(failure) {
-			t.Errorf("%q has the pattern %q (%v), want %q", failure, pattern, err, want)
+		if pattern := patternOf(failure); string(pattern) != want || !pattern.Matches(failure) {
+			t.Errorf("%q has the pattern %q, want %q", failure, pattern, want)
 		}
 	}
 }
