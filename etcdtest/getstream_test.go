@@ -117,7 +117,7 @@ func init() {
 	}
 
 	subjects["stream-table"] = subject{
-		aims: true, test: subjects["stream-correct"].test, want: []string{`compacted +broken +lost.*\n +ok +ok +ok .* get k/`},
+		aims: true, test: subjects["stream-correct"].test, want: []string{`compaction +broken-stream +lost.*\n +ok +ok +ok .* get k/`},
 	}
 	subjects["stream-of-one-message"] = subject{
 		aims: true, want: []string{"Not tested because the response fit in one message.*\n.*compaction at get.*\n.*broken-stream at get"},

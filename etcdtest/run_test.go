@@ -600,7 +600,7 @@ var subjects = map[string]subject{
 		fails:       true, want: []string{"says nothing about the program", "Castaway has a bug: panic"},
 		options: []etcdtest.Option{etcdtest.Seeds(1)},
 		test: func(*testing.T, *etcdtest.Cluster) {
-			go new(simserver.Cluster).Compact() // it has no simulation
+			go new(simserver.Cluster).CompactTo(1) // it has no simulation
 			time.Sleep(time.Second)
 		},
 	},

@@ -115,14 +115,17 @@ func delayResponse(d time.Duration) simserver.CallFault {
 
 // lostResponse lets the client wait for its timeout, or breaks its connection once the request has taken effect.
 func (r *round) lostResponse(g *generator, call *simserver.HeldCall) (string, func()) {
-	disconnects := g.IntN(3) == 0
-	delay := logUniform(g.Rand, 30*time.Millisecond, 60*time.Millisecond)
-	return formatDisconnect(disconnects), func() {
-		call.Release(simserver.DropResponse)
-		if disconnects && sleep(r.transient, delay) {
-			call.Disconnect()
-		}
+	delay := g.disconnectTime(3, 30*time.Millisecond, 60*time.Millisecond)
+	return formatDisconnect(delay > 0), func() { call.LoseResponse(r.transient, delay) }
+}
+
+// disconnectTime returns a time from low to high in one of n cases, and otherwise 0.
+func (g *generator) disconnectTime(n int, low, high time.Duration) time.Duration {
+	disconnects := g.IntN(n) == 0
+	if d := logUniform(g.Rand, low, high); disconnects {
+		return d
 	}
+	return 0
 }
 
 func (*round) lostRequest(_ *generator, call *simserver.HeldCall) (string, func()) {
@@ -140,40 +143,36 @@ func (*round) slowResponse(g *generator, call *simserver.HeldCall) (string, func
 // has made a random number of further calls, so that the write can land between any two of them. If those calls don't
 // come, it releases the write after a random time.
 func (r *round) lateWrite(g *generator, call *simserver.HeldCall) (string, func()) {
-	disconnects := g.IntN(2) == 0
-	delay := logUniform(g.Rand, time.Millisecond, 5*time.Millisecond)
+	delay := g.disconnectTime(2, time.Millisecond, 5*time.Millisecond)
 	calls := 1 + g.IntN(1<<g.IntN(5))
 	limit := logUniform(g.Rand, 100*time.Millisecond, 10*time.Second)
-	return formatDisconnect(disconnects), func() {
-		r.RecordFault(call.Text+" is delayed in the network", call.Client)
-		if disconnects && sleep(r.transient, delay) {
-			call.Disconnect()
-		}
-
-		select {
-		case <-call.Ended:
-			r.awaitCallCount(r.Traffic().Calls+calls, limit)
-		case <-r.transient.Done():
-		}
-		r.RecordFault(call.Text + " arrives late")
-		call.Release(simserver.CallFault{})
+	return formatDisconnect(delay > 0), func() {
+		call.ArriveLate(r.transient, delay, func() {
+			select {
+			case <-call.Ended:
+				r.awaitCallCount(r.Traffic().Calls+calls, limit)
+			case <-r.transient.Done():
+			}
+		})
 	}
 }
 
 // watchGap delays the creation of a watch. In half of the cases, the store is compacted in the meantime.
 func (r *round) watchGap(g *generator, call *simserver.HeldCall) (string, func()) {
 	delay := g.length()
-	commands := ""
+	details := formatDelay(delay)
+	var meanwhile commands
 	if g.IntN(2) == 0 && r.config.Kinds.Has(faults.Compaction) {
-		commands = "; pass-revisions; compact"
+		meanwhile = commands{simserver.PassRevisions, simserver.Compact}
+		details += "; " + meanwhile.String()
 	}
 
-	return formatDelay(delay) + commands, func() {
-		r.RecordFault(call.Text+" is delayed in the network", call.Client)
-		if sleep(r.transient, delay) {
-			r.ExecAll(commands)
-		}
-		call.Release(simserver.CallFault{})
+	return details, func() {
+		call.Delay(func() {
+			if r.sleep(delay) {
+				r.Inject(meanwhile...)
+			}
+		}, simserver.CallFault{})
 	}
 }
 
@@ -184,7 +183,7 @@ func (r *round) watchLag(g *generator, call *simserver.HeldCall) (string, func()
 	disconnects := g.IntN(4) == 0
 	return formatDelay(delay) + formatDisconnect(disconnects), func() {
 		r.RecordFault("the watch of "+call.Client+" lags", call.Client)
-		if sleep(r.transient, delay) && disconnects {
+		if r.sleep(delay) && disconnects {
 			call.Disconnect()
 		} else {
 			r.RecordFault(call.Client + " gets its backlog, with the newest revision in each header")
@@ -240,7 +239,7 @@ func (r *round) deleteKey(g *generator, call *simserver.HeldCall) (string, func(
 	text := "an operator deletes " + kv.Quote(key)
 	return ", and then " + text, func() {
 		call.Release(delayResponse(2 * commitTime))
-		if sleep(r.transient, commitTime) && slices.Contains(r.LeasedKeys(), key) && r.Operate(kv.Delete(key)) == nil {
+		if r.sleep(commitTime) && slices.Contains(r.LeasedKeys(), key) && r.Operate(kv.Delete(key)) == nil {
 			r.RecordFault(text)
 		}
 	}

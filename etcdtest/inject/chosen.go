@@ -77,11 +77,15 @@ func (c *chosenFaults) observe(e *trace.Event) {
 	}
 }
 
-// Choose executes a command of the test with Exec, and follows what becomes of it.
-func (s *Session) Choose(command string) error {
-	a, err := s.ParseAction(command)
-	if err != nil { // Exec knows commands that are not actions, such as compact, and rejects any others
-		return s.recordIfDone(s.Exec(command), command)
+// Choose applies a command that the test has written, and follows what becomes of it.
+func (s *Session) Choose(text string) error {
+	command, err := s.ParseCommand(text)
+	if err != nil {
+		return err
+	}
+	a := command.Action
+	if a == nil {
+		return s.recordIfDone(s.Apply(command), text)
 	}
 
 	c := s.chosen
@@ -90,7 +94,7 @@ func (s *Session) Choose(command string) error {
 		added = newChoices(action.Scheduled{At: w.Now(), Action: a})
 		c.choices = append(c.choices, added...)
 	})
-	err = s.Exec(command)
+	err = s.Apply(command)
 
 	s.Observe(func(w *raftsim.World) {
 		switch a.(type) {

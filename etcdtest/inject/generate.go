@@ -2,15 +2,14 @@ package inject
 
 import (
 	"cmp"
-	"fmt"
 	"math/rand/v2"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/castaway-kv/castaway/etcdtest/faults"
 	"github.com/castaway-kv/castaway/etcdtest/internal/outcome"
 	"github.com/castaway-kv/castaway/etcdtest/simserver"
+	"github.com/castaway-kv/castaway/raftsim/action"
 )
 
 // weightedKind says how often a kind is chosen, and generates such a fault. The result is zero if there is no target.
@@ -23,10 +22,12 @@ type weightedKind struct {
 // transientKinds are the ordinary outages.
 var transientKinds = []weightedKind{
 	{faults.Partition, 3, (*generator).partition},
-	{faults.Crash, 3, func(g *generator) outage { return g.lasting("crash "+g.leaderOrAny(), "restart") }},
-	{faults.Pause, 2, func(g *generator) outage { return g.lasting("pause "+g.leaderOrAny(), "resume") }},
+	{faults.Crash, 3, func(g *generator) outage { return g.crash(g.leaderOrAny()) }},
+	{faults.Pause, 2, (*generator).pause},
 	{faults.SlowDisk, 1, (*generator).slowDisk},
-	{faults.Transfer, 1, func(g *generator) outage { return outage{Begin: "transfer " + g.pick(g.members)} }},
+	{faults.Transfer, 1, func(g *generator) outage {
+		return outage{Begin: acts(action.Transfer{To: g.pick(g.members)})}
+	}},
 	{faults.QuorumLoss, 3, (*generator).quorumLoss},
 	{faults.Disconnect, 1, (*generator).disconnect},
 	{faults.ClientPartition, 3, (*generator).clientPartition},
@@ -38,13 +39,9 @@ var transientKinds = []weightedKind{
 }
 
 var permanentKinds = []weightedKind{
-	{faults.SilentMember, 1, func(g *generator) outage {
-		return g.withoutMember("isolate %[1]s; partition client all %[1]s", keepAliveHint)
-	}},
+	{faults.SilentMember, 1, (*generator).silentMember},
 	// IsolatedMember has twice the weight, because the other two kinds find the same bug: a missing keep-alive.
-	{faults.IsolatedMember, 2, func(g *generator) outage {
-		return g.withoutMember("isolate %s", isolationHint)
-	}},
+	{faults.IsolatedMember, 2, func(g *generator) outage { return g.isolateSpare(isolationHint) }},
 	{faults.DeadConnection, 1, (*generator).deadConnection},
 }
 
@@ -66,7 +63,7 @@ const (
 type generator struct {
 	*rand.Rand
 	simserver.Activity
-	members []string
+	members []action.Target
 	// maxTTL is the longest TTL that this fault may outlast.
 	maxTTL time.Duration
 }
@@ -81,7 +78,7 @@ func (g *generator) choose(kinds []weightedKind, allowed faults.Set) outage {
 	g.Shuffle(len(list), func(i, j int) { list[i], list[j] = list[j], list[i] })
 
 	for _, k := range list {
-		if f := k.generate(g); f.Begin != "" && allowed.Has(k.kind) {
+		if f := k.generate(g); f.Begin != nil && allowed.Has(k.kind) {
 			f.Kind = k.kind
 			return f
 		}
@@ -117,17 +114,39 @@ func (g *generator) length() time.Duration {
 	return logUniform(g.Rand, 500*time.Millisecond, maxLength)
 }
 
-func (g *generator) lasting(begin, end string) outage {
+func (g *generator) lasting(begin commands, end ...simserver.Command) outage {
 	return outage{Begin: begin, End: end, Length: g.length()}
 }
 
-func (g *generator) leaderOrAny() string { return g.pick([]string{"leader", g.pick(g.members)}) }
+func acts(list ...action.Action) (c commands) {
+	for _, a := range list {
+		c = append(c, simserver.Act(a))
+	}
+	return c
+}
 
-// some returns the names of n random members.
-func (g *generator) some(n int) []string {
-	names := slices.Clone(g.members)
-	g.Shuffle(len(names), func(i, j int) { names[i], names[j] = names[j], names[i] })
-	return names[:n]
+func (g *generator) leaderOrAny() action.Target {
+	return g.pick([]action.Target{action.Leader, g.pick(g.members)})
+}
+
+// some returns n random members.
+func (g *generator) some(n int) []action.Target {
+	list := slices.Clone(g.members)
+	g.Shuffle(len(list), func(i, j int) { list[i], list[j] = list[j], list[i] })
+	return list[:n]
+}
+
+func (g *generator) crash(members ...action.Target) outage {
+	return g.lasting(commands{simserver.Crash(members...)}, simserver.Restart)
+}
+
+func (g *generator) pause() outage {
+	return g.lasting(acts(action.Pause{Member: g.leaderOrAny()}), simserver.Act(action.Resume{}))
+}
+
+// cutOff separates a client from some members, or from all.
+func (g *generator) cutOff(client string, members ...action.Target) outage {
+	return g.lasting(commands{simserver.PartitionClient(client, members...)}, simserver.Heal)
 }
 
 // partition isolates the leader or a minority, or blocks one direction of a link. With one member, the result is zero.
@@ -135,15 +154,18 @@ func (g *generator) partition() outage {
 	if len(g.members) < 2 {
 		return outage{}
 	}
-	minority := strings.Join(g.some(max(1, g.IntN((len(g.members)+1)/2))), " ")
-	oneWay := strings.Join(g.some(2), " > ")
-	return g.lasting(g.pick([]string{"isolate leader", "isolate " + minority, "partition " + oneWay}), "heal")
+	minority := g.some(max(1, g.IntN((len(g.members)+1)/2)))
+	link := g.some(2)
+	return g.lasting(acts(g.pick([]action.Partition{
+		{A: []action.Target{action.Leader}}, {A: minority}, {A: link[:1], B: link[1:], OneWay: true},
+	})), simserver.Heal)
 }
 
 func (g *generator) slowDisk() outage {
 	member := g.pick(g.members)
 	// The disk becomes 20 to 640 times slower. A factor of 1 ends that.
-	return g.lasting(fmt.Sprintf("disk %s slow %d", member, 20<<g.IntN(6)), "disk "+member+" slow 1")
+	slow := action.SlowDisk{Member: member, Factor: 20 << g.IntN(6)}
+	return g.lasting(acts(slow), simserver.Act(action.SlowDisk{Member: member, Factor: 1}))
 }
 
 // quorumLoss crashes all members, separates all of them, or crashes just enough to leave no majority.
@@ -151,53 +173,66 @@ func (g *generator) quorumLoss() outage {
 	all := g.some(len(g.members))
 	switch g.IntN(3) {
 	case 0:
-		return g.lasting("crash "+strings.Join(all, " "), "restart")
+		return g.crash(all...)
 	case 1:
 		if len(all) > 1 {
-			return g.lasting("partition "+strings.Join(all, " | "), "heal")
+			return g.lasting(acts(action.MultiPartition{Parts: slices.Collect(slices.Chunk(all, 1))}), simserver.Heal)
 		}
 	}
-	return g.lasting("crash "+strings.Join(all[:(len(all)+1)/2], " "), "restart")
+	return g.crash(all[:(len(all)+1)/2]...)
 }
 
 // startupOutage returns an outage of the whole cluster or of one member, which either refuses connections or is silent.
 func (g *generator) startupOutage() outage {
 	return g.pick([]outage{
-		g.quorumLoss(), g.quorumLoss(), g.lasting("partition client all", "heal"),
-		g.lasting("crash "+g.leaderOrAny(), "restart"), g.lasting("pause "+g.leaderOrAny(), "resume"),
+		g.quorumLoss(), g.quorumLoss(), g.cutOff(simserver.AllClients), g.crash(g.leaderOrAny()), g.pause(),
 	})
 }
 
-// withoutMember returns a permanent fault of a member that clients use, but don't depend on. command is a format for
-// its name.
-func (g *generator) withoutMember(command, hint string) outage {
+// isolation separates a member from its peers for good.
+func isolation(member action.Target, hint string) outage {
+	begin := acts(action.Partition{A: []action.Target{member}})
+	return outage{Begin: begin, End: commands{simserver.Heal}, Hint: hint, Member: member}
+}
+
+// isolateSpare isolates a member that clients use, but don't depend on.
+func (g *generator) isolateSpare(hint string) outage {
 	member := g.pick(g.SpareMembers)
-	if member == "" || len(g.members) < 3 {
+	if member == 0 || len(g.members) < 3 {
 		return outage{}
 	}
-	return outage{Begin: fmt.Sprintf(command, member), End: "heal", Hint: hint, Member: member}
+	return isolation(member, hint)
+}
+
+func (g *generator) silentMember() outage {
+	f := g.isolateSpare(keepAliveHint)
+	if f.Begin != nil {
+		f.Begin = append(f.Begin, simserver.PartitionClient(simserver.AllClients, f.Member))
+	}
+	return f
 }
 
 func (g *generator) deadConnection() outage {
 	if client := g.pick(g.Clients); client != "" {
-		return outage{Begin: "blackhole " + client, End: "disconnect " + client, Hint: keepAliveHint}
+		end := acts(action.Disconnect{Client: client})
+		return outage{Begin: commands{simserver.Blackhole(client)}, End: end, Hint: keepAliveHint}
 	}
 	return outage{}
 }
 
 func (g *generator) disconnect() outage {
 	if client := g.pick(g.Clients); client != "" {
-		return outage{Begin: "disconnect " + client}
+		return outage{Begin: acts(action.Disconnect{Client: client})}
 	}
 	return outage{}
 }
 
 func (g *generator) clientPartition() outage {
-	command := "partition client " + cmp.Or(g.pick(g.Clients), "all")
+	client := cmp.Or(g.pick(g.Clients), simserver.AllClients)
 	if g.IntN(3) > 0 {
-		command += " " + g.pick(g.members)
+		return g.cutOff(client, g.pick(g.members))
 	}
-	return g.lasting(command, "heal")
+	return g.cutOff(client)
 }
 
 // leases returns the leases that this fault may outlast.
@@ -219,13 +254,14 @@ func (g *generator) leaseOutage() (f outage) {
 		lease.TTL = leases[len(leases)-1].TTL
 	}
 
-	switch g.IntN(4) {
-	case 0:
+	client := cmp.Or(lease.Client, simserver.AllClients)
+	form := g.IntN(4)
+	if form == 1 {
+		client = simserver.AllClients
+	}
+	f = outage{Begin: commands{simserver.PartitionClient(client)}, End: commands{simserver.Heal}}
+	if form == 0 {
 		f = g.quorumLoss()
-	case 1:
-		f = outage{Begin: "partition client all", End: "heal"}
-	default:
-		f = outage{Begin: "partition client " + cmp.Or(lease.Client, "all"), End: "heal"}
 	}
 	f.Length = lease.TTL + logUniform(g.Rand, leaseMargin/4, leaseMargin)
 	return f
@@ -238,26 +274,28 @@ func (g *generator) compaction() outage {
 		return outage{}
 	}
 	// A client in another process reconnects under a new name.
-	who := g.pick([]string{client, client, "all"})
-	return g.lasting("partition client "+who+"; disconnect "+client, "pass-revisions; compact; heal")
+	who := g.pick([]string{client, client, simserver.AllClients})
+	begin := commands{simserver.PartitionClient(who), simserver.Act(action.Disconnect{Client: client})}
+	return g.lasting(begin, simserver.PassRevisions, simserver.Compact, simserver.Heal)
 }
 
 func (g *generator) tokenExpiry() outage {
 	if !g.HasTokens {
 		return outage{}
 	}
-	return outage{Begin: "expire-tokens" + g.pick([]string{"", " " + g.pick(g.members)})}
+	return outage{Begin: commands{simserver.ExpireTokens(g.pick([][]action.Target{nil, {g.pick(g.members)}})...)}}
 }
 
 // restore takes a backup when the outage begins, and restores it at the end. The writes in between are lost.
 func (g *generator) restore() outage {
-	all := strings.Join(g.members, " ")
+	save := action.SaveSnapshot{Name: "backup", Member: action.Leader}
+	restore := simserver.Act(action.RestoreSnapshot{Name: save.Name, Members: g.members})
 	// The restart is for the case that there was no leader to take the backup from.
-	return g.lasting("snapshot save backup leader", "crash "+all+"; snapshot restore backup "+all+"; restart")
+	return g.lasting(acts(save), simserver.Crash(g.members...), restore, simserver.Restart)
 }
 
 // wipe restores the backup that NewSession has taken.
 func (g *generator) wipe() outage {
-	all := strings.Join(g.members, " ")
-	return g.lasting("crash "+all, "snapshot restore empty "+all+"; restart")
+	restore := simserver.Act(action.RestoreSnapshot{Name: "empty", Members: g.members})
+	return g.lasting(commands{simserver.Crash(g.members...)}, restore, simserver.Restart)
 }

@@ -2,9 +2,9 @@ package inject
 
 import (
 	"context"
+	"errors"
 	"math/rand/v2"
 	"slices"
-	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -13,7 +13,7 @@ import (
 	"github.com/castaway-kv/castaway/etcdtest/simserver"
 	"github.com/castaway-kv/castaway/internal/seedtest"
 	"github.com/castaway-kv/castaway/kv"
-	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raftsim/action"
 )
 
 func newSession(t *testing.T, members int, config Config) *Session {
@@ -213,24 +213,24 @@ func TestAllCommandsAreValid(t *testing.T) {
 
 			g := generator{
 				Rand: rand.New(rand.NewPCG(1, 2)), maxTTL: maxTTL,
-				Clients: []string{"c1"}, Watchers: []string{"c1"}, SpareMembers: []string{"S1"}, HasTokens: true,
+				Clients: []string{"c1"}, Watchers: []string{"c1"}, SpareMembers: []action.Target{1}, HasTokens: true,
 				Leases: []simserver.Lease{{Client: "c1", TTL: time.Second}},
 			}
 			for id := range members {
-				g.members = append(g.members, raft.Name(raft.ID(id+1)))
+				g.members = append(g.members, action.Target(id+1))
 			}
 
 			startup := weightedKind{faults.StartupOutage, 1, (*generator).startupOutage}
 			for _, k := range slices.Repeat(slices.Concat(transientKinds, permanentKinds, []weightedKind{startup}), 8) {
 				f := k.generate(&g)
-				if f.Begin == "" && members >= 3 {
+				if f.Begin == nil && members >= 3 {
 					t.Errorf("%d members: no %s", members, k.kind)
 				}
-				if f.Member != "" && members < 3 {
+				if f.Member != 0 && members < 3 {
 					t.Errorf("%d members have no majority after %v", members, f)
 				}
-				for command := range strings.SplitSeq(f.Begin+"; "+f.End, "; ") {
-					if err := s.Exec(command); command != "" && err != nil {
+				for _, command := range slices.Concat(f.Begin, f.End) {
+					if err := errors.Join(s.Apply(command), s.Exec(command.String())); err != nil {
 						t.Errorf("%d members: %s: %v", members, command, err)
 					}
 				}

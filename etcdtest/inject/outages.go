@@ -2,6 +2,7 @@ package inject
 
 import (
 	"context"
+	"fmt"
 	"math"
 	"math/rand/v2"
 	"slices"
@@ -10,20 +11,26 @@ import (
 
 	"github.com/castaway-kv/castaway/etcdtest/faults"
 	"github.com/castaway-kv/castaway/etcdtest/simserver"
-	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/internal/syntax"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/action"
 )
+
+type commands []simserver.Command
+
+func (list commands) String() string { return strings.Join(syntax.Names(list), "; ") }
 
 // outage is a fault of members or connections, as opposed to one of a single call.
 type outage struct {
 	Kind faults.Kind
-	// Begin and End are commands for simserver.Cluster.Exec. Each can have several, separated by "; ". End is "" if
-	// none is needed.
-	Begin, End string
+	// End is nil if nothing needs to be undone.
+	Begin, End commands
 	// Length is the time from Begin to End.
 	Length time.Duration
-	// Hint says how to survive a permanent fault, and is "" for others. Member is the member that it affects, if any.
-	Hint, Member string
+	// Hint says how to survive a permanent fault, and is "" for others.
+	Hint string
+	// Member is the one that a permanent fault affects, or 0.
+	Member action.Target
 	// Trigger describes the call at which the outage begins, if it has waited for one. That call hangs for Delay
 	// before Begin.
 	Trigger string
@@ -34,12 +41,12 @@ type outage struct {
 func (f outage) String() string {
 	switch {
 	case f.Hint != "":
-		return f.Begin + ", permanently (" + f.Hint + ")"
-	case f.End == "":
-		return f.Begin
+		return f.Begin.String() + ", permanently (" + f.Hint + ")"
+	case f.End == nil:
+		return f.Begin.String()
 	}
 
-	text := f.Begin + "; " + f.End + " after " + f.Length.Round(100*time.Millisecond).String()
+	text := fmt.Sprintf("%v; %v after %v", f.Begin, f.End, f.Length.Round(100*time.Millisecond))
 	if f.Trigger != "" {
 		text += ", beginning during " + f.Trigger
 	}
@@ -93,7 +100,7 @@ func (r *round) injectOutages() {
 
 		// Once outages are sparse, the permanent one is due at once: the program could end before permanentFrom.
 		isPermanentDue := index >= permanentFrom || (r.isSparse() && permanentFrom != never)
-		if f := g.choose(permanentKinds, r.config.Kinds); f.Begin != "" && isPermanentDue {
+		if f := g.choose(permanentKinds, r.config.Kinds); f.Begin != nil && isPermanentDue {
 			r.injectPermanent(number, f)
 			permanentFrom = never
 			continue
@@ -109,7 +116,7 @@ func (r *round) injectOutages() {
 			r.outlast(f.Length + time.Millisecond) // a little longer, so that strikeAgain can extend the wait
 			leaseOutageFrom = never
 		}
-		if f.Begin == "" {
+		if f.Begin == nil {
 			continue
 		}
 
@@ -141,13 +148,13 @@ func (r *round) awaitTraffic(rng *rand.Rand) bool {
 		ctx, cancel := context.WithTimeout(r.transient, patience)
 		defer cancel()
 		if r.AwaitTraffic(ctx, hasWork) {
-			return sleep(r.transient, delay)
+			return r.sleep(delay)
 		}
 		before = r.Traffic()
 	}
 
 	hasAny := func(t simserver.Traffic) bool { return t.Calls > before.Calls || t.Open > 0 }
-	return r.AwaitTraffic(r.transient, hasAny) && sleep(r.transient, delay)
+	return r.AwaitTraffic(r.transient, hasAny) && r.sleep(delay)
 }
 
 // injectStartupOutage begins an outage when the program first connects, however long it takes to start.
@@ -180,19 +187,19 @@ func (r *round) injectOutage(number int, f outage, onBegin func()) (isInjected b
 		f = outage{}
 	}
 	if f.Delay > 0 {
-		sleep(r.transient, f.Delay)
+		r.sleep(f.Delay)
 	}
-	r.ExecAll(f.Begin)
+	r.Inject(f.Begin...)
 	onBegin()
 
 	// The last command comes exactly on time, so that later outages don't depend on how long the others take.
 	const leadTime = 200 * time.Millisecond
-	last := strings.LastIndex(f.End, ";") + 1
-	if sleep(r.transient, time.Until(end)-leadTime) {
-		r.ExecAll(f.End[:last])
+	last := max(len(f.End)-1, 0)
+	if r.sleep(time.Until(end) - leadTime) {
+		r.Inject(f.End[:last]...)
 	}
-	sleep(r.transient, time.Until(end))
-	r.ExecAll(f.End[last:])
+	r.sleep(time.Until(end))
+	r.Inject(f.End[last:]...)
 	return isInjected
 }
 
@@ -203,7 +210,7 @@ func (r *round) injectPermanent(number int, f outage) {
 	if !r.admit(number, f.Kind, f.String(), 0) {
 		f = outage{Member: f.Member}
 	}
-	r.ExecAll(f.Begin)
+	r.Inject(f.Begin...)
 
 	ctx, onEnd := context.WithCancel(r.transient)
 	r.permanentFault.Go(func() {
@@ -217,23 +224,24 @@ func (r *round) injectPermanent(number int, f outage) {
 func (s *Session) keepPermanent(ctx context.Context, f outage, poll func()) {
 	s.remaining.Store(&f)
 	defer s.remaining.Store(nil)
-	for sleep(ctx, 250*time.Millisecond) && (f.Member == "" || s.CanSpare(f.Member)) {
+	for simserver.Sleep(ctx, 250*time.Millisecond) && (f.Member == 0 || s.CanSpare(f.Member)) {
 		poll()
 	}
-	s.ExecAll(f.End)
+	s.Inject(f.End...)
 }
 
 // CanIsolate reports whether the other members can form a quorum, and every client has one of them as an endpoint.
-func (s *Session) CanIsolate(member string) (ok bool) {
+func (s *Session) CanIsolate(member action.Target) (ok bool) {
 	s.Observe(func(w *raftsim.World) { ok = len(w.MemberIDs()) >= 3 })
 	return ok && slices.Contains(s.Activity().SpareMembers, member)
 }
 
 // Isolate injects faults.IsolatedMember, and blocks until ctx ends or the clients need that member. Meanwhile, it calls
 // poll several times per second.
-func (s *Session) Isolate(ctx context.Context, member string, poll func()) {
-	f := outage{Kind: faults.IsolatedMember, Begin: "isolate " + member, End: "heal", Member: member}
-	s.ExecAll(f.Begin)
+func (s *Session) Isolate(ctx context.Context, member action.Target, poll func()) {
+	f := isolation(member, "")
+	f.Kind = faults.IsolatedMember
+	s.Inject(f.Begin...)
 	s.keepPermanent(ctx, f, poll)
 }
 
@@ -241,23 +249,23 @@ func (s *Session) Isolate(ctx context.Context, member string, poll func()) {
 const overlap = 40 * time.Second
 
 // injectReplacement replaces members one after another. If it is omitted, it still takes its time.
-func (r *round) injectReplacement(number int, members []string) {
+func (r *round) injectReplacement(number int, members []action.Target) {
 	const removalTime = time.Second
 	length := time.Duration(len(members)) * (overlap + removalTime)
 	r.outlast(length)
-	if !r.admit(number, faults.Replacement, "new members replace "+strings.Join(members, " "), length) {
-		sleep(r.transient, length)
+	if !r.admit(number, faults.Replacement, "new members replace "+action.FormatTargets(members), length) {
+		r.sleep(length)
 		return
 	}
 
 	for _, old := range members {
-		var successor string
-		r.Observe(func(w *raftsim.World) { successor = raft.Name(slices.Max(w.MemberIDs()) + 1) })
-		if r.transient.Err() != nil || r.Exec("members add "+successor) != nil || !sleep(r.transient, overlap) {
+		var add action.Reconfigure
+		r.Observe(func(w *raftsim.World) { add.Add = []action.Target{action.Target(slices.Max(w.MemberIDs()) + 1)} })
+		if r.transient.Err() != nil || r.Do(add) != nil || !r.sleep(overlap) {
 			return
 		}
 
-		r.ExecAll("members remove " + old)
-		sleep(r.transient, removalTime)
+		r.Inject(simserver.Act(action.Reconfigure{Remove: []action.Target{old}}))
+		r.sleep(removalTime)
 	}
 }

@@ -11,6 +11,8 @@ import (
 	"github.com/castaway-kv/castaway/etcdtest/faults"
 	"github.com/castaway-kv/castaway/etcdtest/simserver"
 	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // Process is an incarnation of the program under test.
@@ -51,10 +53,17 @@ func (r *round) crash(g *generator, call *simserver.HeldCall) (string, func()) {
 	return "; its process " + text, func() {
 		var p Process
 		r.Locked(func() { p = r.processes[call.Client] })
-		r.Caption(call.Text+"; its process "+text, call.Client)
-		call.Release(fault)
-		p.Crash(r.transient, downtime)
+		r.CrashAt(r.transient, call, fault, p, downtime, call.Text+"; its process "+text)
 	}
+}
+
+// CrashAt releases a call with a loss, and crashes p, which has made it. text describes that for the report.
+func (s *Session) CrashAt(
+	ctx context.Context, call *simserver.HeldCall, loss simserver.CallFault, p Process, down time.Duration, text string,
+) {
+	s.Caption(text, call.Client)
+	call.Release(loss)
+	p.Crash(ctx, down)
 }
 
 // beyondLeases returns a time within which all present leases expire, except for very long ones.
@@ -79,7 +88,7 @@ func (r *round) suspendWriter() {
 
 	// Wait only for the first lease, so that the fault comes while the program still has a leader and a standby.
 	for n := 1; len(r.Activity().Leases) == 0; n++ {
-		if !sleep(r.transient, time.Duration(n)*5*time.Millisecond) {
+		if !r.sleep(time.Duration(n) * 5 * time.Millisecond) {
 			return
 		}
 	}
@@ -106,14 +115,18 @@ func (r *round) suspendWriter() {
 	r.quietly(func() {
 		if r.admit(number, faults.ProgramPause, text, length) {
 			r.Caption(text, call.Client, holder)
-			r.ExecAll(fmt.Sprintf("pause client %s %dms", holder, length.Milliseconds()))
+			r.Inject(pauseClient(holder, length))
 		} else {
 			release() // the omitted fault still takes its time, so that it postpones the others about as long
 		}
-		sleep(r.transient, length)
+		r.sleep(length)
 		r.awaitNextWrite()
 		release()
 	})
+}
+
+func pauseClient(client string, d time.Duration) simserver.Command {
+	return simserver.Act(action.PauseClient{Client: client, For: unit.Time(d.Truncate(time.Millisecond))})
 }
 
 // lowestPriority leaves a call to any other fault that waits for it.
@@ -127,7 +140,7 @@ func (r *round) awaitNextWrite() {
 	defer cancel()
 	if call := r.Hold(ctx, isWriteWithoutLease, 0, lowestPriority); call != nil {
 		call.Release(simserver.CallFault{})
-		sleep(r.transient, commitTime)
+		r.sleep(commitTime)
 	}
 }
 
@@ -162,17 +175,19 @@ func (s *Session) BeforeTouch(text string) {
 	g := r.newGenerator(rng)
 	length := g.beyondLeases()
 	text = fmt.Sprintf("a goroutine is suspended for %v before it %s", length.Round(100*time.Millisecond), text)
-	var command string
+	var pause commands
+	details := text
 	holder := g.pick(g.Leases).Client
 	if holder != "" {
-		command = fmt.Sprintf("; pause client %s %dms", holder, length.Milliseconds())
+		pause = commands{pauseClient(holder, length)}
+		details += "; " + pause.String()
 	}
 
 	r.outlast(length)
-	if r.admit(number, faults.ProgramPause, text+command, length) {
+	if r.admit(number, faults.ProgramPause, details, length) {
 		r.Caption(text, holder)
-		r.ExecAll(command)
-		sleep(r.transient, length)
+		r.Inject(pause...)
+		r.sleep(length)
 	}
 }
 

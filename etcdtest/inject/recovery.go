@@ -3,7 +3,6 @@ package inject
 import (
 	"context"
 	"math"
-	"strings"
 	"time"
 
 	"github.com/castaway-kv/castaway/etcdtest/faults"
@@ -15,11 +14,9 @@ import (
 var secondKinds = []weightedKind{
 	// Prefer a crash of all members. After the other outages, one of the program's attempts often takes effect late,
 	// which hides that the program has given up.
-	{faults.QuorumLoss, 4, func(g *generator) outage {
-		return g.lasting("crash "+strings.Join(g.members, " "), "restart")
-	}},
+	{faults.QuorumLoss, 4, func(g *generator) outage { return g.crash(g.members...) }},
 	{faults.QuorumLoss, 1, (*generator).quorumLoss},
-	{faults.ClientPartition, 1, func(g *generator) outage { return g.lasting("partition client all", "heal") }},
+	{faults.ClientPartition, 1, func(g *generator) outage { return g.cutOff(simserver.AllClients) }},
 }
 
 // recoveryTargets has, for each kind of outage that forces a program to recover, the calls with which it does so. For
@@ -47,7 +44,7 @@ func (r *round) strikeAgain(index int, first outage) {
 	target := g.pick(recoveryTargets[first.Kind])
 	skip := 0
 	f := g.choose(secondKinds, r.config.Kinds)
-	if f.Begin == "" || (target == nil && g.IntN(4) > 0) {
+	if f.Begin == nil || (target == nil && g.IntN(4) > 0) {
 		return
 	}
 
@@ -78,5 +75,5 @@ func (r *round) strikeAgain(index int, first outage) {
 		f.Trigger = call.Text
 		r.injectOutage(number, f, func() { call.Release(simserver.CallFault{}) })
 	}
-	sleep(r.transient, time.Until(end)) // so that later outages don't depend on the call
+	r.sleep(time.Until(end)) // so that later outages don't depend on the call
 }

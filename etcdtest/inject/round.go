@@ -11,8 +11,8 @@ import (
 	"github.com/castaway-kv/castaway/etcdtest/faults"
 	"github.com/castaway-kv/castaway/etcdtest/simserver"
 	"github.com/castaway-kv/castaway/internal/seedtest"
-	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/action"
 )
 
 // denseTime is how long after the first request the faults are dense. Later, their pauses are sparseFactor times as
@@ -100,9 +100,9 @@ func (r *round) awaitQuietEnd() time.Duration {
 func (r *round) sleepOutsideQuiet(d time.Duration) bool {
 	before := r.awaitQuietEnd()
 	end := time.Now().Add(d)
-	sleep(r.transient, d)
+	r.sleep(d)
 	if delay := r.awaitQuietEnd() - before; delay > 0 {
-		sleep(r.transient, time.Until(end.Add(delay)))
+		r.sleep(time.Until(end.Add(delay)))
 	}
 	return r.transient.Err() == nil
 }
@@ -165,15 +165,19 @@ func (r *round) pause(d time.Duration) bool {
 
 // newGenerator returns a generator that aims at what the clients are doing now.
 func (r *round) newGenerator(rng *rand.Rand) *generator {
-	g := &generator{Rand: rng, Activity: r.Activity(), maxTTL: maxRegularTTL}
-	r.Observe(func(w *raftsim.World) {
+	return &generator{Rand: rng, Activity: r.Activity(), members: r.Members(), maxTTL: maxRegularTTL}
+}
+
+// Members returns the members that have not been removed.
+func (s *Session) Members() (list []action.Target) {
+	s.Observe(func(w *raftsim.World) {
 		for _, id := range w.MemberIDs() {
 			if !w.Member(id).Removed {
-				g.members = append(g.members, raft.Name(id))
+				list = append(list, action.Target(id))
 			}
 		}
 	})
-	return g
+	return list
 }
 
 // awaitCallCount waits until the program has made n calls in all, and returns false if that takes longer than limit.
@@ -183,11 +187,5 @@ func (r *round) awaitCallCount(n int, limit time.Duration) bool {
 	return r.AwaitTraffic(ctx, func(t simserver.Traffic) bool { return t.Calls >= n })
 }
 
-// sleep waits for d, and returns false if ctx ends first.
-func sleep(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-time.After(d):
-	case <-ctx.Done():
-	}
-	return ctx.Err() == nil
-}
+// sleep waits for d, and returns false if the round is finished first.
+func (r *round) sleep(d time.Duration) bool { return simserver.Sleep(r.transient, d) }

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"sync/atomic"
 	"time"
 
@@ -16,7 +15,6 @@ import (
 	"github.com/castaway-kv/castaway/internal/seedtest"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
-	"github.com/castaway-kv/castaway/raftsim/scenario"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 )
 
@@ -81,12 +79,10 @@ func NewSession(w *raftsim.World, config Config) *Session {
 
 // saveEmptyBackup takes the backup for faults.Wipe, as soon as the cluster has a leader.
 func saveEmptyBackup(w *raftsim.World) {
-	command := "snapshot save empty leader"
+	var a action.Action = action.SaveSnapshot{Name: "empty", Member: action.Leader}
 	if w.Leader() == 0 {
-		command = "when entry-applied " + command
+		a = action.When{Event: "entry-applied", Action: a}
 	}
-
-	a, _ := scenario.ParseAction(command, 1)                     // a constant
 	_ = w.Schedule(action.Scheduled{At: w.Now() + 1, Action: a}) // fails only if the run has ended
 }
 
@@ -141,7 +137,7 @@ func (s *Session) WaitForFaults() {
 	}
 
 	// Further long faults can begin meanwhile, but each kind has only a few.
-	for rest := r.untilLongFaultsEnd(); rest > 0 && sleep(r.transient, rest); {
+	for rest := r.untilLongFaultsEnd(); rest > 0 && r.sleep(rest); {
 		rest = r.untilLongFaultsEnd()
 	}
 	s.EndTransientFaults()
@@ -153,7 +149,7 @@ func (s *Session) WaitForFaults() {
 // FormatRemainingFault returns a clause such as ", except for isolated-member (isolate S2)" while a permanent fault
 // lasts, and otherwise "".
 func (s *Session) FormatRemainingFault() string {
-	if f := s.remaining.Load(); f != nil && f.Begin != "" {
+	if f := s.remaining.Load(); f != nil && f.Begin != nil {
 		return fmt.Sprintf(", except for %s (%s)", f.Kind, f.Begin)
 	}
 	return ""
@@ -165,13 +161,9 @@ func (s *Session) IsInjecting() bool {
 	return r != nil && r.transient.Err() == nil
 }
 
-// ExecAll executes commands that are separated by semicolons.
-func (s *Session) ExecAll(commands string) {
-	for command := range strings.SplitSeq(commands, ";") {
-		if command != "" {
-			_ = s.Exec(command) // fails if the client has just left, or the cluster has stopped
-		}
-	}
+// Inject applies the commands of a fault that the test has not chosen.
+func (s *Session) Inject(list ...simserver.Command) {
+	_ = s.Apply(list...) // fails only if the client has just left, or the cluster has stopped
 }
 
 // AddFault records a fault that is about to begin, and that the test has not chosen.

@@ -15,6 +15,7 @@ import (
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/replica"
@@ -68,7 +69,7 @@ type Activity struct {
 	Watchers []string
 	// SpareMembers names the member of each connection, unless some client has no other. That of a watch, which depends
 	// on this one connection, is repeated watchWeight times.
-	SpareMembers []string
+	SpareMembers []action.Target
 	// HasTokens is set once a client has logged in.
 	HasTokens bool
 }
@@ -256,7 +257,7 @@ func (c *Cluster) Activity() (now Activity) {
 	needed := c.onlyEndpoints()
 	addMember := func(id raft.ID, weight int) {
 		if !needed[id] {
-			now.SpareMembers = append(now.SpareMembers, slices.Repeat([]string{raft.Name(id)}, weight)...)
+			now.SpareMembers = append(now.SpareMembers, slices.Repeat([]action.Target{action.Target(id)}, weight)...)
 		}
 	}
 	connected := map[string]bool{}

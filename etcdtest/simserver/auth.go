@@ -2,12 +2,12 @@ package simserver
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"time"
 
 	"github.com/castaway-kv/castaway/kv/auth"
-	"github.com/castaway-kv/castaway/raftsim/unit"
+	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/replica"
 	"github.com/castaway-kv/castaway/server/authn"
 	"github.com/castaway-kv/castaway/server/frontend"
@@ -58,14 +58,10 @@ func (c *Cluster) simulatedCaller(caller auth.Caller) auth.Caller {
 	return caller
 }
 
-// expireTokens executes "expire-tokens" for the named members.
-func (c *Cluster) expireTokens(names []string) error {
-	members, where, err := c.parseMembers(names)
-	if err != nil {
-		return fmt.Errorf("expire-tokens: %w", err)
-	}
-	return c.submitAndWait(input{content: "expire-tokens"}, func(unit.Time) error {
-		for _, id := range members {
+// ExpireTokens makes some members, or all, reject the tokens that have been issued so far.
+func ExpireTokens(members ...action.Target) Command {
+	return onMembers("expire-tokens", "", members, func(c *Cluster, ids []raft.ID, where string) error {
+		for _, id := range ids {
 			c.tokens.Forget(id)
 		}
 		c.recordFault("all tokens expire at " + where)

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raftsim/action"
 )
 
 // memberSet has a bit for each member that a client has dialed.
@@ -54,11 +55,11 @@ func (c *Cluster) onlyEndpoints() map[raft.ID]bool {
 	return set
 }
 
-// CanSpare reports whether all clients can do without the named member, which is unreachable: each has another
+// CanSpare reports whether all clients can do without a member, which is unreachable: each has another
 // endpoint, and other members form a quorum.
-func (c *Cluster) CanSpare(name string) (ok bool) {
+func (c *Cluster) CanSpare(member action.Target) (ok bool) {
 	c.Locked(func() {
-		isNeeded := func(m *Member) bool { return raft.Name(m.id) == name && c.onlyEndpoints()[m.id] }
+		isNeeded := func(m *Member) bool { return m.id == raft.ID(member) && c.onlyEndpoints()[m.id] }
 		hasQuorum := func(m *Member) bool { return m.up && m.view().HasQuorum(0) }
 		ok = !slices.ContainsFunc(c.roster.list, isNeeded) && slices.ContainsFunc(c.roster.list, hasQuorum)
 	})

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/castaway-kv/castaway/etcdtest/internal/steps"
 	"github.com/castaway-kv/castaway/kv"
@@ -157,4 +158,43 @@ func (h *HeldCall) Disconnect() {
 			_ = x.sever()
 		}
 	}
+}
+
+// Random and aimed runs share the following faults, and differ only in the parameters that they choose.
+
+// LoseResponse drops the response. Unless disconnectAfter is 0 or ctx ends first, it then breaks the connection.
+func (h *HeldCall) LoseResponse(ctx context.Context, disconnectAfter time.Duration) {
+	h.Release(DropResponse)
+	h.disconnectAfter(ctx, disconnectAfter)
+}
+
+// Delay keeps the call in the network until wait returns, and then releases it with a fault.
+func (h *HeldCall) Delay(wait func(), fault CallFault) {
+	h.member.cluster.RecordFault(h.Text+" is delayed in the network", h.Client)
+	wait()
+	h.Release(fault)
+}
+
+// ArriveLate is like Delay for a write, but can break the connection in the meantime, as LoseResponse does.
+func (h *HeldCall) ArriveLate(ctx context.Context, disconnectAfter time.Duration, wait func()) {
+	h.Delay(func() {
+		h.disconnectAfter(ctx, disconnectAfter)
+		wait()
+		h.member.cluster.RecordFault(h.Text + " arrives late")
+	}, CallFault{})
+}
+
+func (h *HeldCall) disconnectAfter(ctx context.Context, d time.Duration) {
+	if d > 0 && Sleep(ctx, d) {
+		h.Disconnect()
+	}
+}
+
+// Sleep waits for d, and returns false if ctx ends first.
+func Sleep(ctx context.Context, d time.Duration) bool {
+	select {
+	case <-time.After(d):
+	case <-ctx.Done():
+	}
+	return ctx.Err() == nil
 }

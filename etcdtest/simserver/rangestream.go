@@ -47,7 +47,6 @@ func (h *HeldCall) CompactAndRelease() {
 	if h.Kind == Pages {
 		c.RecordFault(h.Text+": the stream waits", h.Client)
 	}
-	c.passRevisions()
-	c.Compact()
+	_ = c.Apply(PassRevisions, Compact) // they return no errors
 	h.Release(CallFault{})
 }

@@ -167,7 +167,7 @@ func as(ctx context.Context, client string) context.Context {
 // inject executes an action of the scenario language.
 func inject(t *testing.T, c *Cluster, text string) {
 	t.Helper()
-	a, err := c.ParseAction(text)
+	a, err := scenario.ParseAction(text, 3)
 	must(t, err)
 	must(t, c.Do(a))
 }

@@ -11,7 +11,6 @@ import (
 	"github.com/castaway-kv/castaway/etcdtest/faults"
 	"github.com/castaway-kv/castaway/etcdtest/simserver"
 	"github.com/castaway-kv/castaway/internal/seedtest"
-	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/replica"
 )
@@ -219,10 +218,7 @@ func (f *fault) loseResponse(held *simserver.HeldCall) {
 		f.keepLosing(held, simserver.DropResponse, reactionTime)
 		return
 	}
-	held.Release(simserver.DropResponse)
-	if f.sleep(commitTime) {
-		held.Disconnect()
-	}
+	held.LoseResponse(f.active, commitTime+timerOffset)
 }
 
 // delayWrite holds a write in the network, and breaks the connection, so that the client gets an error. The write is
@@ -240,7 +236,6 @@ func (f *fault) loseResponse(held *simserver.HeldCall) {
 // If the client sends no such requests, the write is applied after a timeout.
 func (f *fault) delayWrite(held *simserver.HeldCall) {
 	f.hit("%v takes effect after %s has given up on it", f.shot.Site, held.Client)
-	f.sim.RecordFault(held.Text+" is delayed in the network", held.Client)
 
 	var writes atomic.Int64
 	due, setDue := context.WithTimeout(f.active, retryTime+min(f.shot.Period, maxLateness)+commitTime)
@@ -257,13 +252,7 @@ func (f *fault) delayWrite(held *simserver.HeldCall) {
 	}
 	f.locked(func() { f.call.client.onResponse = append(f.call.client.onResponse, onResponse) })
 
-	if f.sleep(time.Millisecond) {
-		held.Disconnect()
-	}
-
-	f.lastDuring(func() { <-due.Done() })
-	f.sim.RecordFault(held.Text + " arrives late")
-	held.Release(simserver.CallFault{})
+	held.ArriveLate(f.active, time.Millisecond+timerOffset, func() { f.lastDuring(func() { <-due.Done() }) })
 }
 
 // crash kills the process after it has sent a write. In the variant, the process stays down until its leases have
@@ -275,9 +264,7 @@ func (f *fault) crash(held *simserver.HeldCall) {
 	}
 
 	text := f.hit("the process of %s crashes after %v, and is down for %v", held.Client, f.shot.Site, downtime)
-	f.sim.Caption(text, held.Client)
-	held.Release(simserver.DropResponse)
-	f.call.process.Crash(f.active, downtime)
+	f.sim.CrashAt(f.active, held, simserver.DropResponse, f.call.process, downtime, text)
 	f.lastFor(downtime)
 }
 
@@ -319,7 +306,7 @@ func (f *fault) cutOffAndSend(ctx context.Context, send Sender) error {
 // faults overlap, only the last to finish heals, and the others wait for it.
 func (f *fault) partition(clients []*client, during func()) {
 	var healed chan struct{}
-	var commands string
+	var commands []simserver.Command
 	f.locked(func() {
 		if f.partitions == 0 {
 			f.healed = make(chan struct{})
@@ -329,11 +316,11 @@ func (f *fault) partition(clients []*client, during func()) {
 		for _, x := range clients {
 			if !x.isCutOff {
 				x.isCutOff = true
-				commands += "partition client " + x.name + ";"
+				commands = append(commands, simserver.PartitionClient(x.name))
 			}
 		}
 	})
-	f.sim.ExecAll(commands)
+	f.sim.Inject(commands...)
 	during()
 
 	var isLast bool
@@ -347,7 +334,7 @@ func (f *fault) partition(clients []*client, during func()) {
 		}
 	})
 	if isLast {
-		f.sim.ExecAll("heal")
+		f.sim.Inject(simserver.Heal)
 		f.reconnect()
 		close(healed)
 	}
@@ -362,7 +349,7 @@ func (f *fault) strikeCluster() {
 		f.expireLeases(time.Second) // by then, the program has acted on the response
 	case faults.TokenExpiry:
 		f.hit("all tokens expire before %s's %v", f.call.client.name, f.shot.Site)
-		f.sim.ExecAll("expire-tokens")
+		f.sim.Inject(simserver.ExpireTokens())
 	case faults.LongOutage:
 		f.stopAllMembers()
 	default:
@@ -372,14 +359,11 @@ func (f *fault) strikeCluster() {
 
 func (f *fault) stopAllMembers() {
 	const electionTime = 3 * time.Second
-	var members []raft.ID
-	f.sim.Observe(func(w *raftsim.World) { members = w.MemberIDs() })
-
 	f.hit("all members are down for %v, starting with %s's %v", outageTime, f.call.client.name, f.shot.Site)
 	f.locked(func() { f.isDown = true })
-	f.sim.ExecAll("crash " + raft.Names(members))
+	f.sim.Inject(simserver.Crash(f.sim.Members()...))
 	f.lastFor(outageTime)
-	f.sim.ExecAll("restart")
+	f.sim.Inject(simserver.Restart)
 	f.sleep(electionTime)
 	f.locked(func() { f.isDown = false })
 	f.reconnect()

@@ -16,6 +16,7 @@ import (
 	"github.com/castaway-kv/castaway/etcdtest/internal/outcome"
 	"github.com/castaway-kv/castaway/etcdtest/internal/process"
 	"github.com/castaway-kv/castaway/etcdtest/internal/stall"
+	"github.com/castaway-kv/castaway/etcdtest/simserver"
 	"github.com/castaway-kv/castaway/internal/goruntime"
 	"github.com/castaway-kv/castaway/internal/seedtest"
 	"github.com/castaway-kv/castaway/kv"
@@ -447,12 +448,8 @@ func (in *Injector) Trace() *Trace {
 	return &trace
 }
 
+// timerOffset is added to each wait, because events in the instant of a timer of the program would have no fixed order.
+const timerOffset = 137 * time.Nanosecond
+
 // sleep waits for d, and returns false if the faults end first.
-func (in *Injector) sleep(d time.Duration) bool {
-	const offset = 137 * time.Nanosecond // events in the instant of a timer of the program would have no fixed order
-	select {
-	case <-time.After(d + offset):
-	case <-in.active.Done():
-	}
-	return in.active.Err() == nil
-}
+func (in *Injector) sleep(d time.Duration) bool { return simserver.Sleep(in.active, d+timerOffset) }

@@ -100,8 +100,6 @@ func (u *Usage) awaitsPages(shot Shot) bool {
 // aimedKind is a kind of fault that can be aimed.
 type aimedKind struct {
 	kind faults.Kind
-	// heading names its column in the table.
-	heading string
 	// hasVariant is set if Shot.IsVariant changes it.
 	hasVariant bool
 	appliesTo  func(*Usage) bool
@@ -109,24 +107,24 @@ type aimedKind struct {
 
 // aimedKinds begins with the kinds that find the most, in case the budget is too small for all.
 var aimedKinds = []aimedKind{
-	{faults.LostResponse, "unanswered", true, func(u *Usage) bool { return u.is(write) }},
-	{faults.ProgramPause, "pause", false, func(u *Usage) bool {
+	{faults.LostResponse, true, func(u *Usage) bool { return u.is(write) }},
+	{faults.ProgramPause, false, func(u *Usage) bool {
 		return u.is(write, touch) || (u.is(read) && u.HasLease)
 	}},
-	{faults.Compaction, "compacted", true, func(u *Usage) bool {
+	{faults.Compaction, true, func(u *Usage) bool {
 		return u.is(watcher) || u.NeedsHistory || u.IsStreamed
 	}},
-	{faults.BrokenStream, "broken", false, func(u *Usage) bool { return u.IsStreamed }},
-	{faults.LeaseOutage, "expiry", false, func(u *Usage) bool { return u.HasLease && !u.is(touch) }},
-	{faults.LostRequest, "lost", false, func(u *Usage) bool { return u.is(read, write) }},
-	{faults.ClientPartition, "partition", false, func(u *Usage) bool { return u.is(read, write) }},
-	{faults.ProgramCrash, "crash", true, func(u *Usage) bool { return u.is(write) && u.CanCrash }},
-	{faults.LateWrite, "late", true, func(u *Usage) bool { return u.is(write) }},
-	{faults.WatchGap, "gap", false, func(u *Usage) bool { return u.is(watcher) }},
-	{faults.WatchLag, "lag", false, func(u *Usage) bool { return u.is(watcher) }},
-	{faults.IsolatedMember, "isolated", false, func(u *Usage) bool { return u.CanGoSilent }},
-	{faults.TokenExpiry, "token", false, func(u *Usage) bool { return u.is(read, write, watcher) && u.HasToken }},
-	{faults.LongOutage, "outage", false, func(u *Usage) bool { return !u.is(touch, renewal) }},
+	{faults.BrokenStream, false, func(u *Usage) bool { return u.IsStreamed }},
+	{faults.LeaseOutage, false, func(u *Usage) bool { return u.HasLease && !u.is(touch) }},
+	{faults.LostRequest, false, func(u *Usage) bool { return u.is(read, write) }},
+	{faults.ClientPartition, false, func(u *Usage) bool { return u.is(read, write) }},
+	{faults.ProgramCrash, true, func(u *Usage) bool { return u.is(write) && u.CanCrash }},
+	{faults.LateWrite, true, func(u *Usage) bool { return u.is(write) }},
+	{faults.WatchGap, false, func(u *Usage) bool { return u.is(watcher) }},
+	{faults.WatchLag, false, func(u *Usage) bool { return u.is(watcher) }},
+	{faults.IsolatedMember, false, func(u *Usage) bool { return u.CanGoSilent }},
+	{faults.TokenExpiry, false, func(u *Usage) bool { return u.is(read, write, watcher) && u.HasToken }},
+	{faults.LongOutage, false, func(u *Usage) bool { return !u.is(touch, renewal) }},
 }
 
 // describe returns the operation, the class and the lowest key of a result of simserver.RecordedRequest.

@@ -65,7 +65,7 @@ func (s *Search) Table() string {
 		_, _ = fmt.Fprintln(table, site)
 	}
 
-	addLine(func(k aimedKind) string { return k.heading }, "call site")
+	addLine(func(k aimedKind) string { return string(k.kind) }, "call site")
 	complete := 0
 	for _, r := range rows {
 		if r.isComplete() {

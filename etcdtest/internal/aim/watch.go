@@ -9,6 +9,7 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/watch"
 	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/replica"
 )
 
@@ -72,11 +73,12 @@ func (f *fault) strikeWatch(span kv.Span) {
 	f.start(func() {
 		switch kind := f.shot.Kind; {
 		case kind == faults.WatchGap:
-			whenHeld(simserver.Watch, func(held *simserver.HeldCall) { f.delayCreation(held, span) })
+			whenHeld(simserver.Watch, func(held *simserver.HeldCall) {
+				held.Delay(func() { f.delayCreation(span) }, simserver.CallFault{})
+			})
 		case kind == faults.WatchLag:
 			whenHeld(simserver.Events, func(held *simserver.HeldCall) {
-				f.delayWatch(held, reactionTime)
-				held.Release(simserver.CallFault{IsLagging: true})
+				held.Delay(func() { f.delayWatch(reactionTime) }, simserver.CallFault{IsLagging: true})
 			})
 		case kind == faults.IsolatedMember:
 			f.isolateMember(span)
@@ -94,23 +96,22 @@ func (f *fault) strikeWatch(span kv.Span) {
 }
 
 // delayCreation holds back a new watcher of a span beyond the time at which it would have had an event.
-func (f *fault) delayCreation(held *simserver.HeldCall, span kv.Span) {
+func (f *fault) delayCreation(span kv.Span) {
 	var before kv.Revision
 	f.observeLeader(func(r *replica.Replica) { before = r.Store().Revision() })
-	f.delayWatch(held, max(reactionTime, f.shot.EventDelay.Round(time.Second)+time.Second))
+	f.delayWatch(max(reactionTime, f.shot.EventDelay.Round(time.Second)+time.Second))
 
 	hasMissedWrite := false
 	f.observeLeader(func(r *replica.Replica) { hasMissedWrite = hasChanged(r, span, before) })
 	if !hasMissedWrite {
 		f.recordNoEffect(noWrite)
 	}
-	held.Release(simserver.CallFault{})
 }
 
 // isolateMember cuts the member that serves a new watcher off from its peers for good, if the clients can spare it.
 func (f *fault) isolateMember(span kv.Span) {
 	const dialTime = 10 * time.Millisecond // by then, a new client has dialed all its endpoints
-	member := raft.Name(f.call.member)
+	member := action.Target(f.call.member)
 	if !f.sleep(dialTime) || !f.sim.CanIsolate(member) {
 		return
 	}
@@ -143,10 +144,9 @@ func hasChanged(r *replica.Replica, span kv.Span, after kv.Revision) bool {
 	return false
 }
 
-// delayWatch records the fault, and waits for length. held is the creation of a watcher, or a response with its events.
-func (f *fault) delayWatch(held *simserver.HeldCall, length time.Duration) {
-	f.hit("%s's %v is %v late", held.Client, f.shot.Site, length)
-	f.sim.RecordFault(held.Text+" is delayed in the network", held.Client)
+// delayWatch records the fault, and waits for length.
+func (f *fault) delayWatch(length time.Duration) {
+	f.hit("%s's %v is %v late", f.call.client.name, f.shot.Site, length)
 	f.lastFor(length)
 }
 
@@ -158,9 +158,9 @@ func (f *fault) compactBehindWatch(span kv.Span) {
 	})
 
 	f.partition([]*client{f.call.client}, func() {
-		f.sim.ExecAll("disconnect " + f.call.client.name)
+		f.sim.Inject(simserver.Act(action.Disconnect{Client: f.call.client.name}))
 		f.lastFor(reactionTime / 2)
-		f.sim.ExecAll("pass-revisions; compact")
+		f.sim.Inject(simserver.PassRevisions, simserver.Compact)
 	})
 }
 

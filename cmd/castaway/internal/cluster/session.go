@@ -240,7 +240,8 @@ func (s *session) stopFaults() {
 
 // act executes a command of simserver.Cluster.Exec.
 func (s *session) act(command string) error {
-	a, _ := s.cluster.ParseAction(command) // nil if it is invalid, or not an action of the scenario language
+	parsed, _ := s.cluster.ParseCommand(command) // Choose reports the error
+	a := parsed.Action
 	if x, ok := action.Innermost(a).(action.Invoke); ok && x.Client != scenario.ConsoleClient {
 		return fmt.Errorf("%s is an external client: send the request as client %q", x.Client, scenario.ConsoleClient)
 	}
