@@ -142,7 +142,7 @@ func init() {
 			want: []string{`was not saved",\n.*faults.QuorumLoss}\),\n`},
 		},
 		"both-sites": {
-			test: unsaved, options: options{lossesAndPauses, acceptBoth}, unwanted: "Remove that",
+			test: unsaved, options: options{lossesAndPauses, acceptBoth},
 			want: []string{`known +ok +put k .*\n +known +ok +put k`, `accepted .* in 4 aimed runs and \d random runs?: see #2`},
 		},
 		"other-site": {
@@ -154,7 +154,7 @@ func init() {
 		},
 		"other-kind-in-a-random-run": {
 			test: unsaved, options: options{only(faults.QuorumLoss, faults.ProgramPause, faults.LeaseOutage), acceptBoth},
-			want: []string{`in 0 aimed runs and \d random.*\n.*remove the option`}, unwanted: "Remove that",
+			fails: true, want: []string{`remove the Accept option "see #2".*\n.*might hide another bug.\n.*-castaway.seed=`},
 		},
 		"later-check": {
 			test: checksTwice, options: options{losses, acceptBoth}, fails: true,
@@ -246,7 +246,7 @@ func init() {
 					sleepsUnderMutex()
 				}
 			}),
-			options: options{losses}, rebuilds: true, fails: true, want: []string{"this list might be incomplete"},
+			options: options{losses}, rebuilds: true, fails: true, want: []string{"the name 0 was not saved"},
 		},
 		"dead-holder-after-message": {
 			test: failsBehindDeadHolder, slow: true, readsStacks: true, want: []string{"accepted"},
@@ -282,14 +282,14 @@ func init() {
 				}
 			},
 			options: options{etcdtest.Seeds(10), etcdtest.Accept("see #1", "session is lost", expiry)},
-			want:    []string{"accepted .* random runs", "Not tested: .*Accept option allows"}, slow: true,
+			want:    []string{"accepted .* random runs"}, unwanted: "Accept option allows", slow: true,
 		},
 		"two-lines": {
 			test: savesBoth(func(t *testing.T, what string) {
 				reportUnsaved(t, what)
 				t.Error("the backup was not saved")
 			}),
-			options: options{lossesAndPauses, acceptBoth}, want: []string{"warning: .* matches failures at several lines"},
+			options: options{lossesAndPauses, acceptBoth}, want: []string{"accepted"},
 		},
 		"regression-test": {
 			test: unsaved, options: options{etcdtest.Only(lossIn("saveName")), acceptName}, want: []string{"accepted"},
@@ -308,11 +308,11 @@ func init() {
 		},
 		"stale": {
 			test: savesBoth(func(*testing.T, string) {}), options: options{losses, acceptName},
-			want: []string{`warning: no run failed with "the \* was not saved".*see #1`},
+			fails: true, want: []string{`remove the Accept option "see #1", because .* "the \* was not saved"`},
 		},
 		"stale-cause": {
 			test: unsaved, options: options{lossesAndPauses, etcdtest.Accept("see #1", "not saved", anyLoss, expiry)},
-			want: []string{`warning: no aimed run failed with "not saved" after lease-outage\.`},
+			want: []string{"accepted"}, unwanted: "warning",
 		},
 		"repeated": {
 			test: unsaved, options: options{acceptBoth}, flags: []string{"-castaway.only=lost-response:write:saveName"},
@@ -391,7 +391,7 @@ func init() {
 			fails: true, want: []string{"fails:\n.*the name 0 was not saved"},
 			test: savesBoth(func(t *testing.T, what string) {
 				reportUnsaved(t, what)
-				t.Run("no subtest can run in virtual time", func(*testing.T) {})
+				sleepsUnderMutex()
 			}),
 		},
 	} {

@@ -258,7 +258,8 @@ func init() {
 			want: []string{`-castaway.only=lease-outage:\w+:\w+,lost-request:write:registerAgain`},
 		},
 		"short-pause": {
-			options: options{only(faults.ProgramPause, faults.LeaseOutage)}, want: []string{"warning: Not every pause outlasted its lease"},
+			options: options{only(faults.ProgramPause, faults.LeaseOutage)}, fails: true,
+			want: []string{`didn't outlast its lease.*WaitForFaults.*\n.*Without\(faults.ProgramPause\)`},
 			test: func(t *testing.T, cluster *etcdtest.Cluster) {
 				go whileLeading(t, cluster.Client(), func(context.Context, *concurrency.Election) {})
 				time.Sleep(30 * time.Second)

@@ -144,7 +144,7 @@ func (c *Cluster) Endpoints() []string {
 	defer c.mu.Unlock()
 	if c.ports == nil {
 		var err error
-		config := simserver.ListenConfig{NextClientName: func() string { return c.newClient().name }}
+		config := simserver.ListenConfig{NextClientName: c.nextName}
 		if c.ports, err = c.sim.Listen(config); err != nil {
 			c.t.Fatalf("etcdtest: Endpoints: %v", err)
 		}
@@ -190,10 +190,7 @@ func dialOptionsFor(target *url.URL) []grpc.DialOption {
 		return append(owner.DialOptions(), c.exploration.DialOptions(isReliable)...)
 	}
 
-	x := c.clientAt(target, isReliable)
-	if owner != nil {
-		c.sim.SetProcess(x.name, owner)
-	}
+	x := c.clientAt(target, isReliable, owner)
 	return append(owner.DialOptions(), adaptDialOptions(x.dialOptions))
 }
 
@@ -224,7 +221,11 @@ func (x *client) dialOptions(own ownDialOptions) []grpc.DialOption {
 type client struct {
 	cluster *Cluster
 	number  int
-	name    string
+	// name is fixed once claimName has returned.
+	name  string
+	named sync.Once
+	// owner is the process that has created the client, or nil.
+	owner *process.Process
 	// address identifies the clientv3.Client, which makes further connections for calls such as Status.
 	address string
 	// jitter, from -1 to 1, varies the delay before the client reconnects.
@@ -247,19 +248,55 @@ type client struct {
 	brokenWatches map[kv.Span]string
 }
 
-// newClient names a new client.
-func (c *Cluster) newClient() *client {
-	number := c.numClients.Add(1)
+// nextName returns the name of a new client.
+func (c *Cluster) nextName() string { return fmt.Sprint("c", c.numClients.Add(1)) }
+
+// newClient names a new client of a process, which may be nil. It needs c.mu.
+//
+// The first client of a process is the one that Process passes to main. Many programs ignore it and create their own,
+// which then takes over its name, so that a report has no gaps in its numbers.
+func (c *Cluster) newClient(owner *process.Process) *client {
+	c.numCreated++
+	number := c.numCreated
 	// Negated, because the random faults use the same seed with their own, positive numbers.
 	rng := rand.New(rand.NewPCG(c.seed, -uint64(number)))
-	return &client{
-		cluster: c, number: int(number), name: fmt.Sprint("c", number),
-		jitter: 2*rng.Float64() - 1, nextTurn: uint64(rng.Uint32()),
+	x := &client{cluster: c, number: number, owner: owner, jitter: 2*rng.Float64() - 1, nextTurn: uint64(rng.Uint32())}
+
+	unused, hasClient := c.unusedClients[owner]
+	if unused != nil {
+		x.name, unused.name = unused.name, ""
+		c.unusedClients[owner] = nil
+	} else {
+		x.name = c.nextName()
 	}
+	if owner != nil && !hasClient {
+		c.unusedClients[owner] = x
+	}
+	return x
+}
+
+// claimName must be called before x does anything.
+func (x *client) claimName() {
+	x.named.Do(func() {
+		c := x.cluster
+		c.mu.Lock()
+		if c.unusedClients[x.owner] == x {
+			c.unusedClients[x.owner] = nil
+		}
+		if x.name == "" {
+			x.name = c.nextName()
+		}
+		c.mu.Unlock()
+
+		c.sim.LeaveRecordingTo(x.name)
+		if x.owner != nil {
+			c.sim.SetProcess(x.name, x.owner)
+		}
+	})
 }
 
 // clientAt returns the client that is dialing target, which has its address in memory.
-func (c *Cluster) clientAt(target *url.URL, isReliable bool) *client {
+func (c *Cluster) clientAt(target *url.URL, isReliable bool, owner *process.Process) *client {
 	address := target.Host
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -272,13 +309,12 @@ func (c *Cluster) clientAt(target *url.URL, isReliable bool) *client {
 	// takeTurn adds it to c.clients at its first call, when its connection is known.
 	x := &client{cluster: c, name: simserver.Reliable}
 	if !isReliable {
-		x = c.newClient()
+		x = c.newClient(owner)
 	}
 	x.address = address
 	x.firstRenewalTimeout = firstRenewalTimeout(dialTimeoutOf(target))
 	x.logins = map[loginKey]*sharedLogin{}
 	x.brokenWatches = map[kv.Span]string{}
-	c.sim.LeaveRecordingTo(x.name)
 	return x
 }
 
@@ -295,6 +331,7 @@ func (c *Cluster) reconnectClients() {
 // dial connects x to a member. A client dials all members at once, and a call that is waiting takes the first to
 // respond. To make that deterministic, each dial takes a different time.
 func (x *client) dial(ctx context.Context, address string) (net.Conn, error) {
+	x.claimName()
 	c := x.cluster
 	id := 1 // any member serves the reliable client
 	if _, err := fmt.Sscanf(address, "s%d."+c.domain, &id); err != nil && x.name != simserver.Reliable {
@@ -383,6 +420,7 @@ func (x *client) interceptUnary(
 	ctx context.Context, method string, request, reply any,
 	conn *grpc.ClientConn, invoke grpc.UnaryInvoker, options ...grpc.CallOption,
 ) error {
+	x.claimName()
 	send := x.prepare(method, request, reply, conn, func(ctx context.Context) error {
 		return invoke(ctx, method, request, reply, conn, options...)
 	})
@@ -409,6 +447,7 @@ func (x *client) prepare(
 		recorded := x.cluster.sim.Recorder().Begin(from, content)
 		err := invoke(withTurn(ctx, turn{number, recorded}))
 		recorded.End(recordedResponse(reply), err)
+		x.noteOutcome(path.Base(method), from.Source, err)
 		if code := status.Code(err); code == codes.Unavailable || code == codes.DeadlineExceeded {
 			x.maySkipTurn(number)
 		}
@@ -434,6 +473,19 @@ func (x *client) prepare(
 	}
 }
 
+// noteOutcome records whether etcd has granted or refused a request from a line of the program. An outage does neither,
+// and a login achieves nothing by itself.
+func (x *client) noteOutcome(method, source string, err error) {
+	switch code := status.Code(err); {
+	case x.name == simserver.Reliable || (err == nil && method == "Authenticate"):
+	case err == nil:
+		x.cluster.hasSucceeded.Store(true)
+	case !slices.Contains([]codes.Code{codes.Unavailable, codes.DeadlineExceeded, codes.Canceled, codes.Unknown}, code):
+		text := fmt.Sprintf("%s at %s (%s)", method, cmp.Or(source, "an unknown line"), steps.FormatError(err))
+		x.cluster.refusal.CompareAndSwap(nil, &text)
+	}
+}
+
 // aimer returns nil unless faults are aimed at x.
 func (x *client) aimer() *aim.Injector {
 	if x.name == simserver.Reliable {
@@ -446,7 +498,11 @@ func (x *client) noteGrant(lease *pb.LeaseGrantResponse) {
 	x.cluster.imitation.expectRenewal(x, lease.ID, x.firstRenewalTimeout)
 
 	ttl := kv.TTL(lease.TTL).Duration()
-	if ttl > outcome.MaxTTL && x.name != simserver.Reliable {
+	switch {
+	case x.name == simserver.Reliable:
+	case ttl <= outcome.MaxTTL:
+		x.cluster.hasShortLease.Store(true)
+	default:
 		x.cluster.longLease.CompareAndSwap(nil, new(fmt.Sprintf("%v (%s)", ttl, cmp.Or(stall.Caller(), "in clientv3"))))
 	}
 	if aimer := x.aimer(); aimer != nil {
@@ -459,6 +515,7 @@ func (x *client) interceptStream(
 	ctx context.Context, d *grpc.StreamDesc, conn *grpc.ClientConn, method string,
 	open grpc.Streamer, options ...grpc.CallOption,
 ) (grpc.ClientStream, error) {
+	x.claimName()
 	if method == pb.KV_RangeStream_FullMethodName {
 		return x.newStreamedRead(ctx, conn, func(ctx context.Context) (grpc.ClientStream, error) {
 			return open(ctx, d, conn, method, options...)

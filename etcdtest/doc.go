@@ -39,8 +39,8 @@
 // Outside synctest.Test, the cluster runs in real time, and other processes can connect to [Cluster.Endpoints].
 //
 // The virtual clock can't advance while a goroutine is waiting for a mutex or for real I/O. If a mutex stops the clock,
-// Run rebuilds the test with mutexes that let time pass and then starts over. If anything else stops it, Run falls back
-// to real time for that random run, up to a total set by the -castaway.realtime flag.
+// Run rebuilds the test with mutexes that let time pass and then starts over. If anything else stops it, the test
+// fails unless it passes AimedRuns(0). Its random runs then use real time, up to a total set by -castaway.realtime.
 //
 // # One process per run
 //

@@ -225,7 +225,7 @@ func init() {
 		},
 		"long-lease": {
 			test: registersOnce(900), options: options{only(faults.LeaseOutage, faults.LostResponse)},
-			want: []string{`warning: the expiry of a lease of 15m0s \(effects_test.go:\d+.*\) was not tested`},
+			fails: true, want: []string{`lease of 15m0s \(effects_test.go:\d+.*\) was not tested.*\n.*Without`},
 		},
 		"long-lease-without-expiry": {
 			test: registersOnce(900), options: options{only(faults.LostResponse)}, unwanted: "expiry of a lease",
@@ -233,7 +233,7 @@ func init() {
 		"brief-lease": {test: holdsBriefly, options: options{expiresAtWrites}, want: []string{`ok +put k`}},
 		"lease-of-another-renewer": {
 			options: options{only(faults.LeaseOutage)},
-			want:    []string{"warning: No aimed run tested lease-outage because a lease did not expire"},
+			fails:   true, want: []string{`no aimed run tested lease-outage because a lease did not expire.\n.*faults.LeaseOutage`},
 			test: func(t *testing.T, cluster *etcdtest.Cluster) {
 				client := cluster.Client()
 				lease := retry(func() (*clientv3.LeaseGrantResponse, error) { return client.Grant(t.Context(), 10) })

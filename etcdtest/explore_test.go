@@ -21,7 +21,6 @@ import (
 	"go.etcd.io/etcd/client/v3/concurrency"
 	"go.uber.org/zap"
 	"google.golang.org/grpc"
-
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
@@ -212,9 +211,9 @@ var exploredSubjects = map[string]subject{
 	}},
 	"limit": {
 		test: addTwice(programs.Add, false), flags: []string{"-castaway.max-schedules=20", "-castaway.shard=1/2"},
-		want: []string{"warning: 20 schedules in shard 1/2 .* complete only up to 1 deviation "},
+		want: []string{"20 schedules in shard 1/2 .* complete only up to 1 deviation "},
 	},
-	"budget": {test: addTwice(programs.Add, false), flags: []string{"-castaway.for=1ns"}, want: []string{"warning: 1 schedule "}},
+	"budget": {test: addTwice(programs.Add, false), flags: []string{"-castaway.for=1ns"}, want: []string{"1 schedule "}},
 	"retried-unlock": {
 		test: lockTwice(true), options: []etcdtest.Option{etcdtest.Without(faults.LeaseOutage)}, fails: true, slow: true,
 		flags: []string{"-castaway.max-schedules=1500"}, // it fails shortly before that
@@ -233,7 +232,7 @@ var exploredSubjects = map[string]subject{
 		want: []string{"did not end within 25h", `c1: watch ready → created.*\(explore_test.go:\d+`},
 	},
 	"compacted-watch": {test: awaitKey("retry"), flags: fewSchedules, fails: true, want: []string{"revision (was|has been) compacted", `\*.* compacts`}},
-	"resumed-watch":   {test: awaitKey(""), want: []string{"All ", "compaction", "warning: a watch does not require a leader"}},
+	"resumed-watch":   {test: awaitKey(""), want: []string{"All ", "compaction", "A watch does not require a leader"}},
 	"lost-read": {fails: true, want: []string{`c1 is dropped: get k.*\n.*get k → error: deadline exceeded`}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
@@ -413,7 +412,7 @@ var exploredSubjects = map[string]subject{
 			t.Error(r)
 		}
 	}},
-	"library": {options: []etcdtest.Option{etcdtest.Without(faults.LostRequest), etcdtest.MaxDelay(0)}, want: []string{"warning: the program uses random"}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
+	"library": {options: []etcdtest.Option{etcdtest.Without(faults.LostRequest), etcdtest.MaxDelay(0)}, want: []string{"The program uses random"}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
 		client, err := clientv3.New(clientv3.Config{
 			Endpoints: cluster.Endpoints(), Username: "anna", Password: "secret", RejectOldCluster: true,
 			DialTimeout: time.Second, DialOptions: []grpc.DialOption{grpc.WithBlock()}, Logger: zap.NewNop(), //nolint:staticcheck // as many do
@@ -448,7 +447,7 @@ var exploredSubjects = map[string]subject{
 		r, _ := cluster.Client().Put(t.Context(), "k", "v")
 		t.Log(r.Header.Revision)
 	}},
-	"reliable-lease": {want: []string{"warning: .*a lease from ReliableClient"}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
+	"reliable-lease": {want: []string{"a lease from ReliableClient"}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
 		lease, _ := cluster.ReliableClient().Grant(t.Context(), 60)
 		_, _ = cluster.Client().Txn(t.Context()).Then(clientv3.OpPut("k", "", clientv3.WithLease(lease.ID))).Commit()
 	}},
@@ -561,7 +560,7 @@ var exploredSubjects = map[string]subject{
 			t.Error("the request is lost")
 		}
 	}},
-	"beyond-the-bounds": {options: []etcdtest.Option{etcdtest.With(faults.Wipe)}, want: []string{"warning: a request has a deadline", "warning: .*can't inject wipe faults; use Run"}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
+	"beyond-the-bounds": {want: []string{"A request has a deadline"}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Hour)
 		defer cancel()
 		_, _ = cluster.Client().Get(ctx, "k")

@@ -108,6 +108,20 @@ func init() {
 				}
 			},
 		},
+		"none": {
+			aims: true, options: lostResponse, fails: true,
+			test: func(t *testing.T, cluster *etcdtest.Cluster) {
+				client, failures := cluster.Client(), 0
+				for key := range strings.SplitSeq("abcdefghijklmnopqrstuvwxyz", "") {
+					if _, err := client.Put(t.Context(), key, ""); err != nil {
+						failures++
+					}
+				}
+				if failures > 0 {
+					t.Error("a key is missing")
+				}
+			},
+		},
 		"orphan": {
 			aims: true, options: lostResponse,
 			want: []string{`warning: c1's Mutex.Lock returned an error, but its key /lock/<c1> stayed`},

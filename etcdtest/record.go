@@ -175,6 +175,9 @@ func (s *recordedStream) RecvMsg(reply any) error {
 			aimer.Renewed(s.client.name, kv.LeaseID(r.ID), kv.TTL(r.TTL).Duration())
 		}
 	case *pb.WatchResponse:
+		if !r.Canceled {
+			s.client.noteOutcome("Watch", "", nil)
+		}
 		span := s.watches.Receive(recordedWatchResponse(r))
 		if aimer != nil && r.CompactRevision != 0 {
 			aimer.Compacted(s.client.name, span)

@@ -127,7 +127,7 @@ var subjects = map[string]subject{
 		},
 	},
 	"counts-seeds": {
-		fails: true, want: []string{"3 random runs passed", "no seed has run"},
+		fails: true, want: []string{"3 random runs passed", "no seed has run", "Run has passed.*across runs"},
 		test: func(t *testing.T, cluster *etcdtest.Cluster) {
 			seedsSeen.Add(1)
 			putWithoutFaults(t, cluster)
@@ -301,7 +301,7 @@ var subjects = map[string]subject{
 		},
 	},
 	"one-seed-has-faults": {
-		options: onlyCrashes, want: []string{"1 random run passed", "warning: Not tested: 2 runs"},
+		options: onlyCrashes, want: []string{"1 random run passed", "Not tested: 2 runs"}, unwanted: "warning",
 		test: func(t *testing.T, cluster *etcdtest.Cluster) {
 			putOnce(t, cluster)
 			time.Sleep(4 * time.Second) // no fault is spent on an idle cluster
@@ -487,7 +487,7 @@ var subjects = map[string]subject{
 			t.Error(err)
 		}
 	}},
-	"subtest": {want: []string{"call t.Run and t.Parallel around", "3 random runs passed"}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
+	"subtest-in-a-schedule": {explores: true, fails: true, want: []string{"call t.Run and t.Parallel around Explore"}, test: func(t *testing.T, cluster *etcdtest.Cluster) {
 		t.Run("put", func(t *testing.T) { putWithoutFaults(t, cluster) })
 	}},
 	"never-recovers": {

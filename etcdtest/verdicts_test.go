@@ -142,11 +142,11 @@ func TestWithoutGoCommand(t *testing.T) {
 	}
 
 	for name, needsRebuild := range map[string]bool{"mutex": true, "leaks": false} {
-		child := subjectCommand(name)
+		child := subjectCommand(name, "-test.v")
 		child.Path = program
 		child.Env = append(child.Env, "PATH=")
 		out, err := child.CombinedOutput()
-		if err != nil || regexp.MustCompile(`warning: .*rebuild.*not found`).Match(out) != needsRebuild {
+		if err != nil || regexp.MustCompile(`rebuild failed.*not found`).Match(out) != needsRebuild {
 			t.Errorf("%s ends with %v:\n%s", name, err, out)
 		}
 	}
@@ -164,10 +164,10 @@ func TestWarningIsVisible(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	test := os.Args[0] + " -test.run=TestSubject -subject=one-seed-has-faults"
+	test := os.Args[0] + " -test.run=TestSubject -subject=hazard-orphan"
 	for _, command := range [][]string{{"/bin/sh", "-c", test}, {fakeGo, "-c", "(exec " + test + " >/dev/null 2>&1); true"}} {
 		out, err := (&exec.Cmd{Path: command[0], Args: []string{"sh", command[1], command[2]}}).CombinedOutput()
-		if err != nil || strings.Count(string(out), "warning: Not tested: 2 runs") != 1 {
+		if err != nil || strings.Count(string(out), "warning: c1's Mutex.Lock") != 1 {
 			t.Errorf("%v: %v:\n%s", command, err, out)
 		}
 	}

@@ -122,10 +122,11 @@ func (r *round) lostResponse(g *generator, call *simserver.HeldCall) (string, fu
 // disconnectTime returns a time from low to high in one of n cases, and otherwise 0.
 func (g *generator) disconnectTime(n int, low, high time.Duration) time.Duration {
 	disconnects := g.IntN(n) == 0
-	if d := logUniform(g.Rand, low, high); disconnects {
-		return d
+	d := logUniform(g.Rand, low, high) // in any case, so that later draws don't depend on the choice
+	if !disconnects {
+		return 0
 	}
-	return 0
+	return d
 }
 
 func (*round) lostRequest(_ *generator, call *simserver.HeldCall) (string, func()) {

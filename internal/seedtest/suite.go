@@ -162,12 +162,14 @@ type Conclusion[R Result] struct {
 	Tested []R
 	// Warnings has a sentence for each weakness of the suite, such as seeds that have tested nothing.
 	Warnings []string
+	// Findings are those of the warnings that are about the program.
+	Findings []string
 }
 
 // Conclude assesses the results so far. A suite passes if at least one seed counts as passed, and all others at worst
 // as untested. Otherwise it gets the greatest verdict of its seeds. It must not be called during Run.
 func (s *Suite[R]) Conclude() (c Conclusion[R]) {
-	var warnings warningList
+	var findings, gaps warningList
 	reason := "there were no runs"
 
 	// If a program sends few requests, some seeds are idle by chance: no random fault reaches the program. The user
@@ -192,15 +194,16 @@ func (s *Suite[R]) Conclude() (c Conclusion[R]) {
 		switch verdict {
 		case Passed:
 			c.Tested = append(c.Tested, r)
-			warnings.add("Passed with a warning", o.Seed, o.Warning)
+			findings.add("Passed with a warning", o.Seed, o.Warning)
 		case Untested:
 			if !hasFewIdle || !o.IsIdle() {
-				warnings.add("Not tested", o.Seed, why)
+				gaps.add("Not tested", o.Seed, why)
 			}
 		default:
 		}
 	}
-	c.Warnings = warnings.format()
+	c.Findings = findings.format()
+	c.Warnings = append(gaps.format(), c.Findings...)
 	if s.Budget > 0 && s.Count > 0 && s.next < s.end {
 		c.Warnings = append(c.Warnings, fmt.Sprint("Time ran out before seed ", s.next))
 	}

@@ -178,7 +178,8 @@ func (f *fault) sendAndStrike(ctx context.Context, send Sender) error {
 // matches reports whether a call that has reached the cluster has the same client, operation and key as c.
 func (c *call) matches(arrived simserver.Call) bool {
 	op, _, key := describe(arrived.Content)
-	return arrived.Client == c.client.name && op == c.Site.Op && key == c.key
+	isSameOp := op == c.Site.Op && branchesOf(arrived.Content) == c.Site.Branches
+	return arrived.Client == c.client.name && isSameOp && key == c.key
 }
 
 // loseRequests loses all requests of the client at this site for a while, because a retry would hide a single loss.

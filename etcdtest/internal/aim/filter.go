@@ -86,6 +86,14 @@ func (f Filter) matches(u *Usage) bool {
 	return (f.At == "" || f.At == u.Class) && (f.In == "" || slices.Contains(u.functions(), f.In))
 }
 
+// FiltersFor returns a filter for each kind that matches it anywhere.
+func FiltersFor(kinds []faults.Kind) (list Filters) {
+	for _, kind := range kinds {
+		list = append(list, Filter{Kind: kind})
+	}
+	return list
+}
+
 // Kinds returns the set that turns on the kinds in the list, and turns off all others. Because they are in Set.With,
 // the test fails if one of them happens in no seed.
 func (list Filters) Kinds() (set faults.Set) {
@@ -131,14 +139,20 @@ func (list Filters) Code() string {
 
 // Code returns f as a literal of the type etcdtest.Fault.
 func (f Filter) Code() string {
-	fields := "Kind: faults."
-	for word := range strings.SplitSeq(string(f.Kind), "-") {
-		fields += english.Capitalize(word)
-	}
+	fields := "Kind: " + constantOf(f.Kind)
 	if f.At != "" {
 		fields += fmt.Sprintf(", At: %q, In: %q", f.At, f.In)
 	}
 	return "etcdtest.Fault{" + fields + "}"
+}
+
+// constantOf returns the name of a kind in Go, such as faults.LateWrite.
+func constantOf(kind faults.Kind) string {
+	name := "faults."
+	for word := range strings.SplitSeq(string(kind), "-") {
+		name += english.Capitalize(word)
+	}
+	return name
 }
 
 // FiltersOf returns the filters with which a search repeats the selected shots of p. If the second shot is selected,

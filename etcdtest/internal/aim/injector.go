@@ -198,6 +198,7 @@ func (in *Injector) Request(name string, request any, isStreamed bool) func(ctx 
 	op, class, key := describe(request)
 	c := in.newCall(name, op, class, key, stall.CallerFrames())
 	c.IsStreamed = isStreamed
+	c.Site.Branches = branchesOf(request)
 	if r, ok := request.(kv.Request); ok {
 		c.NeedsHistory = class == read && outcome.TraitsOf(r).Has(outcome.NeedsHistory)
 	}
@@ -273,7 +274,8 @@ func (in *Injector) newCall(name, op, class, key string, frames []goruntime.Fram
 		c.holder = cmp.Or(in.lastHolder[nil], c.client)
 	}
 	c.Usage = Usage{
-		Site: Site{op, patternOf(key), cmp.Or(stall.FormatFrames(frames), "in clientv3")}, Class: class, Frames: frames,
+		Site:  Site{Op: op, Keys: patternOf(key), Lines: cmp.Or(stall.FormatFrames(frames), "in clientv3")},
+		Class: class, Frames: frames,
 		HasLease: len(in.leasesOf(c.holder)) > 0, HasToken: x.hasToken && op != login, CanCrash: c.process.IsRunning(),
 	}
 	return c
@@ -374,7 +376,8 @@ func (in *Injector) observe(c *call) *fault {
 // in c to "*".
 func (in *Injector) usageOf(c *call) *Usage {
 	const maxPatterns = 8
-	stack := Site{Op: c.Site.Op, Lines: c.Site.Lines}
+	stack := c.Site
+	stack.Keys = ""
 	if in.sites[c.Site] == nil && in.patterns[stack] >= maxPatterns {
 		c.Site.Keys = "*"
 	}
@@ -443,7 +446,7 @@ func (in *Injector) Trace() *Trace {
 	}
 	slices.SortFunc(trace.Sites, func(a, b Usage) int {
 		return cmp.Or(cmp.Compare(a.First, b.First), cmp.Compare(a.Site.Lines, b.Site.Lines),
-			cmp.Compare(a.Site.String(), b.Site.String()))
+			cmp.Compare(a.Site.String(), b.Site.String()), cmp.Compare(a.Site.Branches, b.Site.Branches))
 	})
 	return &trace
 }

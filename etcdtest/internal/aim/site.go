@@ -17,6 +17,9 @@ type Site struct {
 	// Op is a word such as "put", and Keys a pattern such as "seat/*". Lines has the program's whole stack, or
 	// for a watcher its innermost calls.
 	Op, Keys, Lines string
+	// Branches is a text such as " then put else get" for a transaction. One line can send several sorts of them, as
+	// concurrency.STM does, and the first that it sends might only read.
+	Branches string
 }
 
 // String returns a text such as "put seat/* (book.go:20 ← 32)". It omits the outer calls of a deep stack.
@@ -170,6 +173,23 @@ func describe(request any) (op, class, key string) {
 }
 
 const login = "login"
+
+// branchesOf returns Site.Branches. It ignores order and number, which may differ between calls that do the same thing.
+func branchesOf(request any) (text string) {
+	txn, _ := request.(kv.TxnRequest)
+	for i, branch := range [][]kv.Request{txn.Success, txn.Failure} {
+		var ops []string
+		for _, part := range branch {
+			op, _, _ := describe(part)
+			ops = append(ops, op+branchesOf(part))
+		}
+		if len(ops) > 0 {
+			slices.Sort(ops)
+			text += []string{" then ", " else "}[i] + strings.Join(slices.Compact(ops), "+")
+		}
+	}
+	return text
+}
 
 // variablePart matches a part of a key that is probably a number or an ID.
 var variablePart = regexp.MustCompile(`[^/:]*(\d|[^!-~])[^/:]*`)

@@ -48,7 +48,7 @@ func (r *row) isComplete() bool {
 }
 
 // Table returns a table with a row for each site and a column for each kind of fault, followed by the reasons for its
-// gaps. It omits the sites at which no fault was tested, because Warnings lists them.
+// gaps. The sites at which no fault was tested come last.
 func (s *Search) Table() string {
 	const maxCompleteRows = 20
 	rows := slices.DeleteFunc(slices.Clone(s.rows), (*row).isNeverHit)
@@ -72,7 +72,7 @@ func (s *Search) Table() string {
 			complete++
 		}
 		if !r.isComplete() || complete <= maxCompleteRows {
-			addLine(r.mark, r.Site.String())
+			addLine(r.mark, r.Site.String()+r.Site.Branches)
 		}
 	}
 	_ = table.Flush() // a strings.Builder does not fail
@@ -85,7 +85,8 @@ func (s *Search) Table() string {
 		fmt.Fprintf(&text, "%s passed every fault%s.\n",
 			english.Count(complete-maxCompleteRows, "more call site"), scope)
 	}
-	notes := append(s.untested(rows), "Code that never ran, or ran only during an outage, isn't listed.")
+	notes := append(s.untested(rows), s.omissions()...)
+	notes = append(notes, "Code that never ran, or ran only during an outage, isn't listed.")
 	return text.String() + strings.Join(notes, "\n")
 }
 
@@ -124,16 +125,14 @@ func (s *Search) untested(rows []*row) (lines []string) {
 	return lines
 }
 
-// Warnings returns the gaps that a user should learn of even without the table.
-func (s *Search) Warnings() (lines []string) {
+// omissions returns the gaps that no cell shows.
+func (s *Search) omissions() (lines []string) {
 	for _, r := range s.rows {
 		if kinds := s.kindsAt(&r.Usage, 0); r.isNeverHit() && len(kinds) > 0 && len(s.config.Only) < 2 {
 			lines = append(lines, fmt.Sprintf("No fault was tested at %v because %s", r.Site, r.whyNeverHit(kinds)))
 		}
 	}
 
-	lines = append(lines, s.formatKindsWithoutEffect()...)
-	lines = append(lines, s.formatInterruptions()...)
 	if len(s.queue) > 0 {
 		skipped := english.Count(len(s.queue), "aimed run")
 		lines = append(lines, fmt.Sprintf("Skipped %s because %s", skipped, overBudget))
@@ -154,45 +153,35 @@ func (r *row) whyNeverHit(kinds []aimedKind) string {
 	return tooDeep
 }
 
-// formatKindsWithoutEffect returns a warning for each kind of fault that is meant to expire a lease, but has had its
-// effect at no site. Faults of watches get no such warning, because it is normal that a watch has no event to miss, for
-// example in an election.
-func (s *Search) formatKindsWithoutEffect() (lines []string) {
+// LeaseGap returns why a complete search has not tested what the program does when it loses a lease, and how to ask for
+// less. It returns "" if there is no such gap. Faults of watches need no such check, because it is normal that a watch
+// has no event to miss, for example in an election.
+func (s *Search) LeaseGap() string {
 	isWithoutEffect := func(cell string) bool {
 		return cell == noLease || cell == leaseSurvived || cell == callerStopped
 	}
-	for _, k := range aimedKinds {
+	for _, kind := range []faults.Kind{faults.LeaseOutage, faults.ProgramPause} {
+		remedy := ".\nTo pass without testing that, use etcdtest.Without(" + constantOf(kind) + ")."
 		var cells []string
 		for _, r := range s.rows {
-			if r.HasLease {
-				cells = append(cells, r.cells[k.kind])
+			if !r.HasLease {
+				continue
+			}
+			cells = append(cells, r.cells[kind])
+
+			// It is normal that a short test ends during a fault, but then it misses what a former leader does next. If
+			// the test does wait, the program itself has ended that run, and another may have covered the site.
+			isCutShort := kind == faults.ProgramPause && r.interruptions[kind] == cutShort
+			if isCutShort && (s.waited == 0 || !isCovered(r.cells[kind])) {
+				return fmt.Sprintf("the pause at %v didn't outlast its lease because %s%s", r.Site, cutShort, remedy)
 			}
 		}
 
 		i := slices.IndexFunc(cells, isWithoutEffect)
 		mayBeTested := slices.ContainsFunc(cells, isCovered) || slices.Contains(cells, inOtherShard)
 		if i >= 0 && !mayBeTested {
-			lines = append(lines, fmt.Sprintf("No aimed run tested %s because %s", k.kind, cells[i]))
+			return fmt.Sprintf("no aimed run tested %s because %s%s", kind, cells[i], remedy)
 		}
 	}
-	return lines
-}
-
-// formatInterruptions returns one warning for each cause that has ended a run or its fault early.
-func (s *Search) formatInterruptions() (lines []string) {
-	for _, r := range s.rows {
-		for kind, reason := range r.interruptions {
-			// It is normal that a short test ends during a fault. That gets a warning in only two cases: in a
-			// regression test, and if the holder of a lease was paused, because the test then misses what a former
-			// leader does next.
-			switch {
-			case reason != cutShort || len(s.config.Only) > 0:
-				lines = append(lines, "Not every run was tested because "+reason)
-			case kind == faults.ProgramPause && r.HasLease:
-				lines = append(lines, "Not every pause outlasted its lease because "+reason)
-			}
-		}
-	}
-	slices.Sort(lines)
-	return slices.Compact(lines)
+	return ""
 }

@@ -40,6 +40,6 @@ func (s *Settings) ApplyAimFlags() {
 		s.Kinds = s.Only.Kinds()
 	}
 	if gotest.IsSet("castaway.aimed") {
-		s.AimedRuns = int(*aimedFlag)
+		s.AimedRuns, s.LimitsAimedRuns = int(*aimedFlag), true
 	}
 }

@@ -27,6 +27,8 @@ type Settings struct {
 	AimedRuns int
 	Only      aim.Filters
 	Accepted  []Acceptance
+	// LimitsAimedRuns is set if the user has chosen AimedRuns.
+	LimitsAimedRuns bool
 	// ShowsAccepted is set if flags ask to reproduce a failure, which Accept must not hide.
 	ShowsAccepted bool
 	// KeepsSessions is set if the test itself has turned faults.LeaseOutage off, and not just Only.

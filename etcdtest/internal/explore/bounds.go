@@ -66,34 +66,39 @@ const (
 	RandomNumbers Caveats = 1 << iota
 	LongDeadline
 	SilentWatch
-	Scheduler
 	MutexOrder
 	ReliableLease
+	// Scheduler has no text, because it gets a warning instead.
+	Scheduler
 )
 
 var caveatTexts = []string{
 	"the program uses random numbers, which were the same in every schedule. Use Run to vary them",
 	"a request has a deadline of more than a minute, so no schedule made it miss the deadline",
-	"a watch does not require a leader, so it would go silent on an isolated member. Only Run tests this. " +
-		"Use clientv3.WithRequireLeader, or turn off this warning with Without(faults.IsolatedMember)",
-	"the program depends on goroutine order, map order, or a select. Only the usual order was explored",
+	"a watch does not require a leader, so it would go silent on an isolated member. Only Run tests this",
 	"goroutines compete for a mutex. Unless a request determines which one acquires it, only one order was explored",
 	"the program writes a key with a lease from ReliableClient, which no fault expires. Grant it with Client instead",
 }
 
-// Warnings returns a sentence for each caveat, and for each kind of fault that b turns on but Explore can't inject.
-func (c Caveats) Warnings(b Bounds) (list []string) {
+// Format returns a line for each caveat, each after a newline.
+func (c Caveats) Format() (lines string) {
 	for i, text := range caveatTexts {
 		if c&(1<<i) != 0 {
-			list = append(list, text)
+			lines += "\n" + english.Capitalize(text) + "."
 		}
 	}
+	return lines
+}
+
+// Unsupported returns a kind of fault that b turns on but Explore can't inject, or "".
+func (b Bounds) Unsupported() faults.Kind {
 	for _, kind := range b.Kinds.With {
-		if !slices.ContainsFunc(b.outcomes(), func(o *outcome.Outcome) bool { return o.Kind == kind }) {
-			list = append(list, fmt.Sprintf("Explore can't inject %s faults; use Run to test them", kind))
+		isKind := func(o *outcome.Outcome) bool { return o.Kind == kind }
+		if b.Kinds.Has(kind) && !slices.ContainsFunc(b.outcomes(), isKind) {
+			return kind
 		}
 	}
-	return list
+	return ""
 }
 
 // couldHave reports whether the bounds allow an outcome in some schedule, even if this one has no fault left.

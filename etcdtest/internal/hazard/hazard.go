@@ -10,21 +10,20 @@ import (
 
 // The kinds of hazards, which the reference lists too.
 const (
-	unfencedWrite      = "unfenced-write"
-	lateWrite          = "late-write"
-	campaignWithoutKey = "campaign-without-key"
-	staleTouch         = "stale-touch"
-	overwrite          = "overwrite"
-	orphanedKey        = "orphaned-key"
-	watchGap           = "watch-gap"
-	deadWatch          = "dead-watch"
-	repeatedWrite      = "repeated-write"
-	expiredKey         = "expired-key"
+	unfencedWrite = "unfenced-write"
+	lateWrite     = "late-write"
+	staleTouch    = "stale-touch"
+	overwrite     = "overwrite"
+	orphanedKey   = "orphaned-key"
+	watchGap      = "watch-gap"
+	deadWatch     = "dead-watch"
+	repeatedWrite = "repeated-write"
+	expiredKey    = "expired-key"
 )
 
 // ranking orders the kinds from the most telling to the least.
 var ranking = []string{
-	unfencedWrite, lateWrite, campaignWithoutKey, staleTouch, overwrite, orphanedKey, watchGap, deadWatch,
+	unfencedWrite, lateWrite, staleTouch, overwrite, orphanedKey, watchGap, deadWatch,
 	repeatedWrite, expiredKey,
 }
 
@@ -57,7 +56,7 @@ const (
 func Find(record steps.Record) []steps.Hazard {
 	h := newHistory(record)
 	for _, rule := range []func(){
-		h.findUnfencedWrites, h.findLateWrites, h.findCampaignsWithoutKey, h.findStaleTouches, h.findOverwrites,
+		h.findUnfencedWrites, h.findLateWrites, h.findStaleTouches, h.findOverwrites,
 		h.findOrphanedKeys, h.findMissedChanges, h.findRepeatedWrites, h.findCopiesUnderNewKey, h.findExpiredKeys,
 		h.findPutsWithExpiredLease,
 	} {

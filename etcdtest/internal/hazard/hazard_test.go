@@ -45,16 +45,6 @@ func loseRegistration(w *world) {
 	w.expire()
 }
 
-func campaignWithoutKey(w *world) {
-	w.lock(2)
-	w.grant(1)
-	campaign := in("Election.Campaign", at(1, 10))
-	w.do(campaign, claim(keyOf(1), 1))
-	w.expire()
-	w.do(at(2, 13), kv.Delete(keyOf(2)))
-	w.do(campaign, oldest)
-}
-
 func abandonLock(w *world) {
 	w.grant(1)
 	w.loseResponse(in("Mutex.Lock", at(1, 10)), enqueue(1))
@@ -133,7 +123,6 @@ var hazardous = map[string]func(*world){
 		w.do(at(1, 62), kv.Delete("job"))
 		arrive()
 	},
-	"campaign-without-key": campaignWithoutKey,
 	"stale-touch": func(w *world) {
 		token := w.lock(1)
 		w.expire()
@@ -303,10 +292,6 @@ var harmless = map[string]func(*world){
 		arrive := w.delay(at(1, 60), put("job", "running"))
 		w.do(at(1, 60), put("job", "running"))
 		arrive()
-	},
-	"a leader that checks its key": func(w *world) {
-		campaignWithoutKey(w)
-		w.do(at(1, 17), kv.Get(keyOf(1)))
 	},
 	"a fenced touch": func(w *world) {
 		token := w.lock(1)

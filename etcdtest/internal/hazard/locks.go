@@ -169,34 +169,6 @@ func (h *history) claimForToken(touch steps.Touched) *claim {
 	return candidates[0]
 }
 
-// findCampaignsWithoutKey finds calls of Election.Campaign that succeeded although their key was gone. Unlike
-// Mutex.Lock, Campaign doesn't check its key after waiting.
-func (h *history) findCampaignsWithoutKey() {
-	for _, c := range h.claims {
-		last := c.acquisition[len(c.acquisition)-1]
-		read, isRead := last.response.(kv.RangeResponse)
-		hasWon := c.by.Recipe == "Election.Campaign" && isRead && last.hasSucceeded() && len(read.KVs) == 0
-		if !hasWon || c.loss == nil || c.loss.revision() > last.revision() || c.givenUp < c.lost() {
-			continue
-		}
-
-		// A program that checks its key next has handled the case.
-		later := firstCalls(c.by.client.callsAfter(last.returned))
-		if i := slices.IndexFunc(later, last.isSameSender); i >= 0 && later[i].reads(c.key()) {
-			continue
-		}
-
-		h.add(finding{campaignWithoutKey, c.site(), c.by.client, ordinary, func() (string, []citation) {
-			return fmt.Sprintf("%s's Election.Campaign succeeded after its key %s was gone.",
-					c.by.Client, h.key(c.change)),
-				[]citation{
-					h.citeChange(c.change), h.citeChange(c.loss),
-					h.cite(last.returned, last, "Election.Campaign finds no older key and returns"),
-				}
-		}})
-	}
-}
-
 // minOrphanAge is how long an abandoned key must be renewed for a warning, if its TTL is shorter. It leaves time for a
 // retry with a backoff.
 const minOrphanAge = 20 * time.Second

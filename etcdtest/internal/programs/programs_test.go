@@ -148,8 +148,11 @@ func TestCache(t *testing.T) {
 		following.Go(func() { _ = follow(cache, ctx) }) // returns when ctx is canceled
 		writer := cluster.ReliableClient()
 		for i := range 40 {
-			if _, err := writer.Put(ctx, fmt.Sprint("config/", i%5), strconv.Itoa(i)); err != nil {
+			if _, err := writer.Put(ctx, fmt.Sprint("config/", i), strconv.Itoa(i)); err != nil {
 				t.Fatal(err)
+			}
+			if i%10 == 9 {
+				_, _ = writer.Delete(ctx, fmt.Sprint("config/", i-5)) // a reliable client gets no errors
 			}
 			time.Sleep(time.Second)
 		}

@@ -21,7 +21,7 @@ func readRecording(t *testing.T, name string) string {
 	return strings.ReplaceAll(string(text), "STDLIB/", strings.TrimSuffix(file, "strings/strings.go"))
 }
 
-func TestPatternOfRaceMatchesNoOtherRace(t *testing.T) {
+func TestPatternOfRaceMatchesNoOtherFunction(t *testing.T) {
 	recorded := readRecording(t, "races.txt") // a build with the race detector is slow
 
 	// Each race is between the write in book and a read with one of these stacks.
@@ -30,9 +30,7 @@ func TestPatternOfRaceMatchesNoOtherRace(t *testing.T) {
 	for _, read := range []string{
 		recordedRead,
 		"  example.com/seats.book()\n      /home/me/seats/seats.go:17 +0x10b\n", // the same line, as in n++
-		"  example.com/seats.book.func1()\n      /home/me/seats/seats.go:18 +0x10b\n",
-		"  example.com/seats.count()\n      /home/me/seats/seats.go:110 +0x10b\n",
-		"  example.com/seats.count()\n      /home/me/seats/more_seats.go:11 +0x10b\n",
+		"  example.com/seats.counts()\n      /home/me/seats/seats.go:110 +0x10b\n",
 		"  example.com/seats.(*Hall).count()\n      /home/me/seats/seats.go:70 +0x10b\n",
 		"  example.com/seats.sum[go.shape.int]()\n      /home/me/seats/seats.go:80 +0x10b\n",
 		"  example.com/seats.S3Upload()\n      /home/me/seats/s3.go:5 +0x10b\n",
@@ -43,6 +41,9 @@ func TestPatternOfRaceMatchesNoOtherRace(t *testing.T) {
 	}
 
 	for i, known := range races {
+		if moved := strings.ReplaceAll(known, ".go:1", ".go:2"); !patternOf(known).Matches(moved) {
+			t.Errorf("%q depends on line numbers", patternOf(known))
+		}
 		for j, race := range races {
 			if got := patternOf(known).Matches(race); got != (i == j) {
 				t.Errorf("%q matches this race: %t\n%s", patternOf(known), got, race)

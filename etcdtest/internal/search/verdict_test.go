@@ -121,17 +121,17 @@ func TestSeedsInRealTime(t *testing.T) {
 
 	// The verdicts apply if no seed passed, if one passed in virtual time, and if one passed in real time.
 	type verdicts = [3]seedtest.Verdict
-	const unknown, untested, failed = seedtest.Undecided, seedtest.Untested, seedtest.Failed
+	const unknown, failed = seedtest.Undecided, seedtest.Failed
 	for name, c := range map[string]struct {
 		run  *Run
 		want verdicts
 		text string
 	}{
 		"never started": {
-			InterruptedResult(wire.Task{}, wire.Stop{Ending: wire.Stalled}), verdicts{unknown, unknown, untested}, "not enough real time",
+			InterruptedResult(wire.Task{}, wire.Stop{Ending: wire.Stalled}), verdicts{unknown, unknown, unknown}, "not enough real time",
 		},
 		"cut off": {
-			interpret(realTime, earlyEnd), verdicts{unknown, unknown, untested}, "too early to tell whether it hangs: the test did",
+			interpret(realTime, earlyEnd), verdicts{unknown, unknown, unknown}, "too early to tell whether it hangs: the test did",
 		},
 		"hang":                 {interpret(realTime, savedChild(t, "hang")), verdicts{unknown, failed, failed}, "It waits at"},
 		"hang in virtual time": {interpret(wire.Task{}, savedChild(t, "hang")), verdicts{failed, failed, failed}, "It waits at"},
@@ -142,7 +142,7 @@ func TestSeedsInRealTime(t *testing.T) {
 	} {
 		alone := c.run.Verdict
 		for i, passed := range peerLists {
-			judged := judgeTogether(append([]*Run{c.run}, passed...), passed)
+			judged := judgeTogether(append([]*Run{c.run}, passed...), passed != nil)
 			if x := judged[0]; x.Verdict != c.want[i] || !strings.Contains(x.formatFailures(), c.text) {
 				t.Errorf("%s, with peers %d: got %v, want %v:\n%s", name, i, x.Verdict, c.want[i], x.formatFailures())
 			}

@@ -1,6 +1,7 @@
 package stall
 
 import (
+	"context"
 	"go/ast"
 	"go/parser"
 	"go/token"
@@ -16,16 +17,23 @@ func waitsForMutex(g goruntime.Goroutine) bool { return g.State == goruntime.OnM
 // timers, which may still release a mutex.
 const deadlockSamples = 10
 
-// AwaitDeadlock returns when a program in real time has done nothing but wait for a mutex for a while, and says where.
-func AwaitDeadlock() string {
+// AwaitDeadlock reports where a program in real time has done nothing but wait for a mutex for a while, unless ctx
+// ends first.
+func AwaitDeadlock(ctx context.Context, report func(text string)) {
 	for samples, last := 0, ""; ; samples++ {
-		time.Sleep(time.Second)
+		select {
+		case <-time.After(time.Second):
+		case <-ctx.Done():
+			return
+		}
+
 		all, _ := goruntime.Goroutines() // without stacks, a deadlock ends at the time limit
 		if where := at(locations(all, waitsForMutex)); !isDeadlock(all) || where != last {
 			samples = 0
 			last = where
 		} else if samples >= deadlockSamples {
-			return "nothing releases the mutex" + where
+			report("nothing releases the mutex" + where)
+			return
 		}
 	}
 }

@@ -105,8 +105,8 @@ func at(locations []string) string {
 	return " at " + locations[0]
 }
 
-// Waiting returns the lines at which the program waits: the calls in the goroutine that runs function, and then the
-// innermost line of some other goroutines. function is the prefix of a qualified name.
+// Waiting returns the lines at which the program waits: the calls in the goroutine that runs function and in its
+// subtests, and then the innermost line of some other goroutines. function is the prefix of a qualified name.
 func Waiting(function string) (lines []string) {
 	all, err := goruntime.Goroutines()
 	if err != nil {
@@ -114,9 +114,10 @@ func Waiting(function string) (lines []string) {
 	}
 
 	for _, g := range all {
+		isSubtest := g.IsTest() && !g.Calls("testing.(*T).Run") && !g.Calls("testing.(*T).Parallel")
 		for _, f := range g.Frames {
 			// Frames are innermost first, so those before function are the calls that it has made.
-			if strings.HasPrefix(f.Function, function) || !g.Calls(function) {
+			if strings.HasPrefix(f.Function, function) || (!g.Calls(function) && !isSubtest) {
 				break
 			}
 			if isProgram(f) {

@@ -17,9 +17,10 @@ type Report struct {
 	// Faults has whole lines about the faults that the failure needs, or is "".
 	Faults string
 	Steps  List
-	// Hazard, unless it is nil, leads the report. It replaces Steps in the text, unless IsVerbose is set.
-	Hazard    *Hazard
-	IsVerbose bool
+	// Hazard, unless it is nil, leads the report.
+	Hazard *Hazard
+	// IsBrief limits the text to the steps of Hazard, or else to maxBriefSteps of Steps.
+	IsBrief bool
 	// Regression has the lines of a test that keeps the failure, and Acceptance those of an option that accepts it.
 	// Both may be "". Only the page shows Quotes.
 	Regression, Acceptance string
@@ -55,6 +56,11 @@ func (r Report) Marked() string {
 	return "the start or end of a fault"
 }
 
+// HidesSteps reports whether IsBrief leaves any steps out of the text.
+func (r Report) HidesSteps() bool {
+	return r.IsBrief && (r.Hazard != nil || len(r.Steps) > maxBriefSteps)
+}
+
 // String returns the failure, its hazard, its faults, its steps, and the end of the log.
 func (r Report) String() string {
 	text := r.Verdict + "\n" + Indent(r.Output)
@@ -62,8 +68,13 @@ func (r Report) String() string {
 		text += r.Hazard.String()
 	}
 	text += r.Faults
-	if len(r.Steps) > 0 && (r.Hazard == nil || r.IsVerbose) {
-		text += "What happened (* marks " + r.Marked() + "):\n" + r.Steps.String()
+	if len(r.Steps) > 0 && (r.Hazard == nil || !r.IsBrief) {
+		text += "What happened (* marks " + r.Marked() + "):\n"
+		if r.IsBrief {
+			text += r.Steps.brief()
+		} else {
+			text += r.Steps.String()
+		}
 	}
 
 	const maxLogLines = 20

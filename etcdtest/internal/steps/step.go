@@ -124,8 +124,8 @@ func (s Step) describe() string {
 // List holds steps in the order of time.
 type List []Step
 
-// maxLines limits the steps of a text, and maxSteps those of a page.
-const maxLines, maxSteps = 80, 500
+// maxBriefSteps limits the steps of a brief text, maxLines those of a full one, and maxSteps those of a page.
+const maxBriefSteps, maxLines, maxSteps = 12, 80, 500
 
 // Last returns a copy of the last n steps, the first of which counts the earlier ones as omitted. n must be positive.
 func (l List) Last(n int) List {
@@ -161,13 +161,28 @@ func (l List) Lines(h *Hazard) iter.Seq2[string, bool] {
 				return
 			}
 			omitted = 0
-			mark := ' '
-			if l[i].IsFault {
-				mark = '*'
-			}
-			if !yield(fmt.Sprintf("  %c%3d. %v", mark, i+1, l[i]), h.cites(l[i])) {
+			if !yield(l.line(i), h.cites(l[i])) {
 				return
 			}
 		}
 	}
+}
+
+// brief is like String, but keeps only the faults, the last steps, and the steps that are least like the others. Their
+// numbers show the gaps.
+func (l List) brief() (text string) {
+	for i, isKept := range l.choose(maxBriefSteps) {
+		if isKept {
+			text += l.line(i) + "\n"
+		}
+	}
+	return text
+}
+
+func (l List) line(i int) string {
+	mark := ' '
+	if l[i].IsFault {
+		mark = '*'
+	}
+	return fmt.Sprintf("  %c%3d. %v", mark, i+1, l[i])
 }

@@ -24,8 +24,6 @@ type variant struct {
 	test func(t *testing.T, cluster *etcdtest.Cluster, isFixed bool)
 	// finding is a regular expression for the output with the bug.
 	finding string
-	// passesWithBug is set if the finding is only a warning.
-	passesWithBug bool
 	// isQuick is set if the variant runs also without COMPLETE.
 	isQuick bool
 }
@@ -38,13 +36,10 @@ var variants = map[string]variant{
 	"lock":         {test: testLock, finding: "the lock was lost"},
 	"members":      {test: testMembers, finding: "is not in the list"},
 	"registration": {test: testRegistration(5 * time.Second), finding: "is not registered"},
-	"registration-long": {
-		test: testRegistration(15 * time.Minute), finding: "warning: the expiry of a lease of 15m", passesWithBug: true,
-	},
-	"registry": {test: testRegistry, finding: "the cache of nodes/ has"},
-	"seats":    {test: testSeats, finding: "is taken, and nobody else", isQuick: true},
-	"status":   {test: testStatus, finding: "but its status is running"},
-	"unlock":   {test: testUnlock, finding: `(?s)released the lock of session.*suspended for \w+ after`, isQuick: true},
+	"registry":     {test: testRegistry, finding: "the cache of nodes/ has"},
+	"seats":        {test: testSeats, finding: "is taken, and nobody else", isQuick: true},
+	"status":       {test: testStatus, finding: "but its status is running"},
+	"unlock":       {test: testUnlock, finding: `(?s)released the lock of session.*suspended for \w+ after`, isQuick: true},
 }
 
 var (
@@ -75,7 +70,7 @@ func TestVerdicts(t *testing.T) {
 				return child.CombinedOutput()
 			}
 
-			if out, err := run(); (err == nil) != v.passesWithBug || !regexp.MustCompile(v.finding).Match(out) {
+			if out, err := run(); err == nil || !regexp.MustCompile(v.finding).Match(out) {
 				t.Errorf("the wrong program ends with %v, and should show %s:\n%s", err, v.finding, out)
 			}
 			if out, err := run("-fixed"); err != nil {

@@ -11,6 +11,7 @@ type Stop struct {
 // Ending is the way in which a run has stopped.
 type Ending string
 
+// The endings.
 const (
 	// Unreached means that the child ended before it called Run.
 	Unreached Ending = ""
@@ -19,7 +20,7 @@ const (
 	// Completed means that the test function returned.
 	Completed Ending = "completed"
 
-	// These three are failures as well. A run is hung if it takes too long, and stuck in a busy loop or a deadlock.
+	// Crashed, Hung, and Stuck are failures too. A hung run takes too long, and a stuck one spins or deadlocks.
 	Crashed Ending = "crashed"
 	Hung    Ending = "hung"
 	Stuck   Ending = "stuck"

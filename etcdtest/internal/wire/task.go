@@ -42,6 +42,10 @@ type Task struct {
 	TracesOrigins bool
 	// Timeout, unless it is 0, replaces the default of the option Timeout.
 	Timeout time.Duration
+	// IdleLimit, unless it is 0, replaces MaxIdleTime.
+	IdleLimit time.Duration
+	// Lifetime, unless it is 0, is the real time after which the child ends, so that it doesn't outlive go test.
+	Lifetime time.Duration
 	// RealTime, unless it is 0, is the time that the seed may take without a bubble.
 	RealTime time.Duration
 	// Save records the scenario even if the seed passes.
@@ -80,12 +84,20 @@ type Record struct {
 	DeadMutexWait     string          `json:",omitempty"`
 	// Hazards are sent early in case there won't be a Result. Warnings are the hazards to mention if the run passes.
 	Hazards, Warnings []steps.Hazard `json:",omitempty"`
-	// LongLease describes a lease that is too long for a fault to outlast.
-	LongLease *string `json:",omitempty"`
+	Leases            *Leases        `json:",omitempty"`
 	// Frames has the lines that the steps of a failure may mention.
 	Frames []goruntime.Frame `json:",omitempty"`
+	// Length is the virtual time that the run has taken.
+	Length time.Duration `json:",omitempty"`
 	// Stall says what has stopped virtual time.
 	Stall *stall.Stall `json:",omitempty"`
+}
+
+// Leases says whether a fault could outlast the leases of the program.
+type Leases struct {
+	// Long describes one that is too long for that, or is "". HasShort is set if another is short enough.
+	Long     string
+	HasShort bool
 }
 
 // AbortStatus is the exit status of a child whose test will never return.
@@ -101,4 +113,7 @@ const (
 
 // A child can't hand over its steps after a panic or an exit, and sending each at once is slow. So unless that is
 // expected, it sends only its first steps, and some faults and errors after those.
-const MaxEarlySteps, MaxLaterSteps = 100, 50
+const (
+	MaxEarlySteps = 100
+	MaxLaterSteps = 50
+)
