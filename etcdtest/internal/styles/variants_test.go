@@ -53,7 +53,7 @@ func TestVariant(t *testing.T) {
 		t.Skip("TestVerdicts runs it in a child process")
 	}
 	test := func(t *testing.T, cluster *etcdtest.Cluster) { v.test(t, cluster, *fixedFlag) }
-	etcdtest.Run(t, test, etcdtest.Seeds(depth.Count(3, 20)), etcdtest.Timeout(3*time.Hour))
+	etcdtest.Run(t, test, etcdtest.Seeds(depth.Count(3, 20)), etcdtest.AimedRuns(1000), etcdtest.Timeout(3*time.Hour))
 }
 
 // Each wrong program gets its finding, and its correct twin passes.
