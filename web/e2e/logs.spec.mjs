@@ -58,7 +58,7 @@ test("a table is entered by mouse, by keyboard and as text", async ({ page }) =>
 
   await button(page, "Edit as text").click();
   await page.getByRole("textbox").fill("1 1 4 @4\n1 2 2\n*\n*\nq");
-  await expect(page.getByText('S5: entry 1: expected a term from 1 to 99, found "q"')).toBeVisible();
+  await expect(page.getByText(`the row "q" begins with "q", which isn't a term`)).toBeVisible();
   await audit(page, "malformed text");
   await page.keyboard.press("Backspace");
   await expect(page).toHaveURL(/#t=1\.1\.4@4\/1\.2\.2\/x\/x$/);

@@ -85,7 +85,8 @@ func parseTable(source string, o Options) (*table, error) {
 // checkHeadings returns an error if other headings follow, since the columns below them mean something else.
 func (t *table) checkHeadings() error {
 	isHeading := func(cell string) bool {
-		return cell != "" && slices.ContainsFunc(t.header.cells, func(h string) bool { return strings.EqualFold(h, cell) })
+		isSame := func(heading string) bool { return strings.EqualFold(heading, cell) }
+		return cell != "" && slices.ContainsFunc(t.header.cells, isSame)
 	}
 	for _, r := range t.body {
 		hasHeadings := isHeading(r.at(t.idColumn)) || len(r.columns(isHeading)) > 1
