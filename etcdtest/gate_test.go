@@ -162,6 +162,48 @@ func init() {
 				cluster.WaitForFaults()
 			},
 		},
+		"long-lease-without-faults": {test: func(t *testing.T, cluster *etcdtest.Cluster) {
+			cluster.EndFaults()
+			_, _ = cluster.Client().Grant(t.Context(), 3600)
+		}},
+		"ends-before-the-lease": {
+			options: options{only(faults.LeaseOutage, faults.LostResponse)}, fails: true,
+			want: []string{`no aimed run tested lease-outage.*WaitForFaults`},
+			test: func(t *testing.T, cluster *etcdtest.Cluster) {
+				client := cluster.Client()
+				lease := retry(func() (*clientv3.LeaseGrantResponse, error) { return client.Grant(t.Context(), 60) })
+				_, _ = client.KeepAlive(t.Context(), lease.ID)
+				for range 15 {
+					ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
+					_, _ = client.Put(ctx, "k", "v", clientv3.WithLease(lease.ID))
+					cancel()
+					time.Sleep(time.Second)
+				}
+			},
+		},
+		"skips-without-faults": {
+			test:  func(t *testing.T, cluster *etcdtest.Cluster) { putOnce(t, cluster); t.SkipNow() },
+			fails: true, want: []string{`without faults, the test was skipped\n.*AimedRuns\(0\)`},
+		},
+		"one-seed-hangs-as-soon": {
+			options: options{only(faults.QuorumLoss)}, flags: []string{"-castaway.seed=0"}, slow: true,
+			test:  savesBoth(func(*testing.T, string) { time.Sleep(4 * time.Hour) }),
+			fails: true, want: []string{"did not end within 3h"},
+		},
+		"accepts-a-chosen-fault": {
+			slow: true,
+			options: options{
+				etcdtest.Seeds(20), etcdtest.With(faults.Wipe), etcdtest.Accept("see #1", "gone", etcdtest.Fault{Kind: faults.Wipe}),
+			},
+			test: func(t *testing.T, cluster *etcdtest.Cluster) {
+				set(t, cluster.ReliableClient(), "base", "v")
+				harmless(t, cluster)
+				cluster.WaitForFaults()
+				if value, _ := get(t, cluster.ReliableClient(), "base"); value == "" {
+					t.Error("the key is gone")
+				}
+			},
+		},
 
 		"refusals": {
 			test: putsWithWrongLease, fails: true,
@@ -221,6 +263,19 @@ func init() {
 		"leak": {
 			test: leaksAfterTimeout, options: options{only(faults.LostRequest)}, before: pretend, after: checkLeaks,
 			fails: true, want: []string{`unexpected goroutines(?s:.*)leaksAfterTimeout`, "lost-request: "},
+		},
+		"busy-leak": {
+			options: options{only(faults.LostResponse), etcdtest.AimedRuns(1)}, before: pretend, after: checkLeaks,
+			fails: true, slow: true, readsStacks: true, want: []string{"still busy after the test has ended"},
+			test: func(t *testing.T, cluster *etcdtest.Cluster) {
+				client := cluster.Client()
+				go func() {
+					for {
+						<-client.Watch(context.Background(), "k")
+					}
+				}()
+				harmless(t, cluster)
+			},
 		},
 		"no-leak-after-close": {
 			test: putWithoutFaults, before: pretend,

@@ -88,6 +88,7 @@ func (r *Result) Report(output, shrinking string) steps.Report {
 	}
 	return steps.Report{
 		Verdict: verdict, Output: output + r.Reason, Faults: shrinking, Steps: r.Steps, Hazard: r.Hazard(),
+		IsBrief: r.Hazard() != nil,
 	}
 }
 

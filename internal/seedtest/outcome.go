@@ -51,6 +51,8 @@ type Outcome struct {
 	Faults []Fault
 	// EndedBeforeFaults is set if the run was meant to have random faults, but has had no fault of any kind.
 	EndedBeforeFaults bool
+	// IsAccepted is set if the run is untested only because it has failed in a way that the test expects.
+	IsAccepted bool `json:",omitzero"`
 	// Happened and Missed are the faults that the test has chosen itself, by whether they have taken place.
 	Happened []string
 	Missed   []MissedFault

@@ -110,7 +110,7 @@ func (s *Suite[R]) Add(r R) {
 	if o.Verdict.IsFailure() && !s.KeepGoing {
 		s.end = min(s.end, o.Seed)
 	}
-	if o.Verdict == Passed {
+	if o.Verdict == Passed || o.IsAccepted {
 		for _, fault := range o.Happened {
 			s.happened[fault] = true
 		}

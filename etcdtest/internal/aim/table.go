@@ -158,9 +158,9 @@ func (r *row) whyNeverHit(kinds []aimedKind) string {
 // has no event to miss, for example in an election.
 func (s *Search) LeaseGap() string {
 	isWithoutEffect := func(cell string) bool {
-		return cell == noLease || cell == leaseSurvived || cell == callerStopped
+		return cell == noLease || cell == leaseSurvived || cell == callerStopped || cell == cutShort
 	}
-	for _, kind := range []faults.Kind{faults.LeaseOutage, faults.ProgramPause} {
+	for _, kind := range []faults.Kind{faults.ProgramPause, faults.LeaseOutage} {
 		remedy := ".\nTo pass without testing that, use etcdtest.Without(" + constantOf(kind) + ")."
 		var cells []string
 		for _, r := range s.rows {

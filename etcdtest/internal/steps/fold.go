@@ -196,7 +196,10 @@ func (l List) choose(limit int) []bool {
 	}
 	keep(len(l)-limit/4, len(l))
 	faults := slices.DeleteFunc(slices.Clone(order), func(i int) bool { return !l[i].IsFault })
-	for _, i := range faults {
+	for n, i := range faults {
+		if n < limit/3 { // the share might not even cover the fault's own step
+			keep(i, i+1)
+		}
 		share := limit / 4 / len(faults)
 		keep(i-share/4, i-share/4+share)
 	}
