@@ -11,8 +11,8 @@ import (
 	"github.com/castaway-kv/castaway/server/internal/files"
 )
 
-// A store's history setting is chosen when the store is created, and afterward only by an explicit Config.Compaction.
-// The data directory remembers it, and so do backups.
+// A store's history setting is chosen when the store is created or imported, and afterward only by an explicit
+// Config.Compaction. The data directory remembers it, and so do backups.
 
 // historyFile holds the history setting of a directory.
 var historyFile = files.Optional{Name: files.HistoryFile, IsOwn: func(data []byte) bool {
