@@ -71,18 +71,8 @@ func Run(t *testing.T, config func(seed uint64) raftsim.Config, options ...Optio
 	}
 
 	r.newSuite(t)
-	var first sync.Once
-	gotest.RunSubtests(t, r.suite, func(t *testing.T, seed uint64) {
-		// One seed runs alone, so that a global map is reported before parallel writes to it end the process.
-		isFirst := false
-		first.Do(func() {
-			isFirst = true
-			r.testSeed(t, seed)
-		})
-		if !isFirst {
-			r.testSeed(t, seed)
-		}
-	})
+	r.suite.StartsAlone = true // so that a global map is reported before parallel writes to it end the process
+	gotest.RunSubtests(t, r.suite, r.testSeed)
 	if summary := r.conclude(t); summary != "" {
 		r.reportPass(t, summary)
 	}
@@ -150,7 +140,7 @@ func (r *runner) checkSeed(t *testing.T, seed uint64, p *probe) error {
 	if w.Config().Machine != nil && len(w.Excuses()) == 0 {
 		checkClock := func(script []step) (string, string) { return r.auditClockInChild(t, seed, script) }
 		if finding, detail := r.newAuditor(seed, p).audit(w, mix.NewSource(seed), checkClock); finding != "" {
-			r.suite.Stop() // other seeds would only add symptoms
+			r.stopAt(seed) // other seeds would only add symptoms
 			r.addOutcome(t, seed, &fuzz.Outcome{Property: finding, Detail: detail}, nil, crosscheck.Report{})
 			r.fail(t, r.callSite, seed, finding+"\n"+detail)
 			return nil
@@ -176,7 +166,7 @@ func (r *runner) testCluster(t *testing.T, seed uint64, first *raftsim.World, me
 		return err
 	}
 	if o.Hash != first.Hash() {
-		r.suite.Stop()
+		r.stopAt(seed)
 		o.Property = nondeterministic
 		o.Excuse = ""
 		o.Detail = r.describeDivergence(seed)
@@ -207,12 +197,18 @@ func (r *runner) abort(t *testing.T, seed uint64, reason string) {
 	if !t.Failed() { // otherwise seed has its outcome, and was being shrunk
 		r.suite.Add(&result{Seed: seed, Verdict: seedtest.Invalid})
 	}
-	r.suite.Stop()
+	r.stopAt(seed)
 	r.fail(t, r.callSite, seed, reason)
 	t.FailNow()
 }
 
-// addOutcome records the outcome of seed. It skips the rest of t if another seed has violated the same property.
+// stopAt cancels the seeds that come after seed.
+func (r *runner) stopAt(seed uint64) {
+	r.suite.AwaitTurn(seed)
+	r.suite.Stop()
+}
+
+// addOutcome records the outcome of seed. It skips the rest of t if a lower seed has violated the same property.
 func (r *runner) addOutcome(
 	t *testing.T, seed uint64, o *fuzz.Outcome, checks check.List, porcupine crosscheck.Report,
 ) {
@@ -223,9 +219,11 @@ func (r *runner) addOutcome(
 	skips := slices.DeleteFunc(slices.Clone(checks), func(c check.Check) bool { return !isSkip(c) })
 	r.suite.Add(&result{r.assess(seed, o, slices.DeleteFunc(checks, isSkip)), skips.Gaps(), porcupine})
 
-	problem := problemOf(o)
-	if _, isReported := r.reported.LoadOrStore(problem, nil); isReported && problem != "" {
-		t.Skipf("seed %d: %s: already reported for another seed", seed, problem)
+	if problem := problemOf(o); problem != "" {
+		r.suite.AwaitTurn(seed)
+		if _, isReported := r.reported.LoadOrStore(problem, nil); isReported {
+			t.Skipf("seed %d: %s: already reported for another seed", seed, problem)
+		}
 	}
 }
 

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"pgregory.net/rapid"
 )
@@ -46,6 +48,27 @@ func TestLowestFailureDoesNotDependOnWorkers(t *testing.T) {
 			}
 		}
 	}
+}
+
+// The later a seed starts, the sooner it's ready to report.
+func TestSeedsTakeTurns(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var reports []uint64
+		s := NewSuite[*Outcome](Plan{Count: 6})
+		s.StartsAlone = true
+		s.Run(4, func(seed uint64) {
+			if seed > 0 && len(s.Results()) == 0 {
+				t.Errorf("seed %d started beside the first", seed)
+			}
+			time.Sleep(time.Duration(10-seed) * time.Second)
+			s.AwaitTurn(seed)
+			reports = append(reports, seed)
+			s.Add(&Outcome{Seed: seed})
+		})
+		if want := []uint64{0, 1, 2, 3, 4, 5}; !slices.Equal(reports, want) {
+			t.Errorf("reports = %v, want %v", reports, want)
+		}
+	})
 }
 
 func TestConclude(t *testing.T) {

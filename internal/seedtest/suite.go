@@ -24,12 +24,16 @@ type Suite[R Result] struct {
 	Plan
 	// KeepGoing runs all seeds, also after a failure. Set it before Run.
 	KeepGoing bool
+	// StartsAlone finishes the first batch before any other starts. Set it before Run.
+	StartsAlone bool
 
 	mu sync.Mutex
 	// The shard's seeds in [next, end) have not been handed out yet.
 	next, end uint64
 	// started is when the first seed was handed out.
 	started time.Time
+	// running has a channel for each batch in progress, by its first seed. It is closed when the batch ends.
+	running map[uint64]chan struct{}
 	results map[uint64]R
 	// happened is the set of chosen faults that have taken place in a seed that has passed.
 	happened map[string]bool
@@ -41,7 +45,10 @@ func NewSuite[R Result](p Plan) *Suite[R] {
 	if p.Count > 0 || p.Budget == 0 {
 		count = min(count, uint64(max(p.Count, 0)))
 	}
-	return &Suite[R]{Plan: p, next: p.First, end: p.First + count, results: map[uint64]R{}, happened: map[string]bool{}}
+	return &Suite[R]{
+		Plan: p, next: p.First, end: p.First + count,
+		running: map[uint64]chan struct{}{}, results: map[uint64]R{}, happened: map[string]bool{},
+	}
 }
 
 // Run calls run for each seed, from the given number of goroutines, and waits for all calls. run calls Add.
@@ -56,11 +63,22 @@ func (s *Suite[R]) RunBatches(workers int, size uint64, run func(from, to uint64
 		s.next += uint64(s.Shard) % batches * size
 	}
 
+	runNext := func() bool {
+		from, to := s.take(size)
+		if from < to {
+			defer s.finish(from)
+			run(from, to)
+		}
+		return from < to
+	}
+	if s.StartsAlone {
+		runNext()
+	}
+
 	var all sync.WaitGroup
 	for range workers {
 		all.Go(func() {
-			for from, to := s.take(size); from < to; from, to = s.take(size) {
-				run(from, to)
+			for runNext() {
 			}
 		})
 	}
@@ -83,7 +101,29 @@ func (s *Suite[R]) take(size uint64) (from, to uint64) {
 
 	from = s.next
 	s.next += min(size*uint64(max(s.Shards, 1)), s.end-from)
+	s.running[from] = make(chan struct{})
 	return from, from + min(size, s.next-from)
+}
+
+func (s *Suite[R]) finish(from uint64) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	close(s.running[from])
+	delete(s.running, from)
+}
+
+// AwaitTurn waits until Run's calls for all lower seeds have returned. Seeds that call it before they report a failure
+// do so in the same order with any number of workers.
+func (s *Suite[R]) AwaitTurn(seed uint64) {
+	s.mu.Lock()
+	running := maps.Clone(s.running)
+	s.mu.Unlock()
+
+	for other, finished := range running {
+		if other < seed {
+			<-finished
+		}
+	}
 }
 
 // Stop cancels the remaining seeds. It does not interrupt those that a worker has already taken.
