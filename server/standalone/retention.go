@@ -70,11 +70,12 @@ func (n *Node) chooseHistory(isNew bool) {
 	ownDefault := Compaction{KeepAll: c.EtcdSchedule, Recent: !c.EtcdSchedule}
 
 	var remembered Compaction
-	data, err := historyFile.Read(c.Dir)
-	if !isNew && !errors.Is(err, fs.ErrNotExist) {
+	data, readErr := historyFile.Read(c.Dir)
+	if !isNew && !errors.Is(readErr, fs.ErrNotExist) {
+		var err error
 		if remembered, err = decodeCompaction(string(data)); err != nil && !isExplicit {
 			c.Log.Warn("keeping all history because "+files.HistoryFile+" is unreadable: choose a setting",
-				"data-dir", c.Dir, "error", err)
+				"data-dir", c.Dir, "error", cmp.Or(readErr, err))
 		}
 	}
 
