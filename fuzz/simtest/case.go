@@ -63,7 +63,7 @@ func (r *runner) newCase(seed uint64) fuzz.Case {
 		}
 		return facts
 	}
-	return fuzz.Case{Config: config, Length: last + within, Bug: cmp.Or(r.bug(), config.Bug), Check: gather}
+	return fuzz.Case{Config: config, Length: last + within, Bug: cmp.Or(r.bug, config.Bug), Check: gather}
 }
 
 // varySnapshots replaces the default settings in s, with which a run would end before its first snapshot.

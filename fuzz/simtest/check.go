@@ -55,9 +55,6 @@ func funcName(check func(*raftsim.World) error) string {
 	return name
 }
 
-// nondeterministic is reported as the violated property if two runs with the same seed differ.
-const nondeterministic = "your workload or state machine is not deterministic"
-
 // simulate runs c as far as fuzz.Run does, without its checks, and reports the calls of the state machine to p.
 func simulate(c *fuzz.Case, p *probe) (w *raftsim.World, err error) {
 	defer func() {

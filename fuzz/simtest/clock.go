@@ -60,7 +60,8 @@ func (r *runner) auditClockInChild(t *testing.T, seed uint64, script []step) (fi
 	case !exit.State.Success():
 		gap = "failed: " + exit.State.String()
 	}
-	r.clockGap.Store(&gap)
+	r.suite.AwaitTurn(seed) // the lower seeds still check the clock
+	r.clockGap.CompareAndSwap(nil, &gap)
 	return "", ""
 }
 

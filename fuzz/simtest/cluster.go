@@ -42,7 +42,7 @@ type Cluster struct {
 	config raftsim.Config
 	// isBusy has an element for each simulated client that the cluster has added for requests.
 	isBusy []bool
-	// faults counts the faults that Do has injected, and impossibleFaults those that it has ignored.
+	// faults counts the faults that were injected, and impossibleFaults those that Do has ignored.
 	faults, impossibleFaults int
 	// violation is the failed check that has ended the test, or nil.
 	violation *runpage.Violation
@@ -81,7 +81,7 @@ func New(t TB, members int, options ...Option) *Cluster {
 		c.config.Seed = seed
 	}
 
-	config := (&fuzz.Case{Config: c.config, Bug: c.bug()}).WithBugApplied().Config
+	config := (&fuzz.Case{Config: c.config, Bug: c.bug}).WithBugApplied().Config
 	config.Monitor = c.config.Monitor
 	var err error
 	if c.world, err = raftsim.New(config); err != nil {
@@ -121,7 +121,8 @@ func (c *Cluster) Restart(members ...int) {
 	}
 }
 
-// Partition cuts the given members off from all others. Clients can still reach every member.
+// Partition cuts the given members off from all others, of which there must be at least one. Clients can still reach
+// every member.
 func (c *Cluster) Partition(members ...int) {
 	c.t.Helper()
 	var side []action.Target
@@ -142,20 +143,30 @@ func (c *Cluster) Heal() {
 func (c *Cluster) Do(a action.Action) {
 	c.t.Helper()
 	c.awaitTurn()
-	if p, ok := a.(action.Partition); ok && p.OneWay && len(p.B) == 0 { // a scenario has to name both sides
+	cutsNothing := false
+	if p, ok := a.(action.Partition); ok && len(p.B) == 0 {
 		p.B = c.othersThan(p.A)
-		p.OneWay = len(p.B) > 0
-		a = p
+		cutsNothing = len(p.B) == 0
+		if p.OneWay { // a scenario has to name both sides
+			a = p
+		}
 	}
 
-	if c.property != nil && c.isImpossible(a) { // it stays out of the scenario
+	switch {
+	case c.property != nil && (cutsNothing || c.isImpossible(a)): // it stays out of the scenario
 		c.impossibleFaults++
-		return
+	case cutsNothing:
+		c.t.Fatalf("simtest: %v cuts nothing, because no member is on the other side", a)
+	default:
+		c.do(a)
+		c.countFault(a)
 	}
-	c.do(a)
+}
 
+// countFault counts a unless it's a repair, which succeeds even without a fault.
+func (c *Cluster) countFault(a action.Action) {
 	switch a.(type) {
-	case action.Heal, action.Restart, action.Resume, action.EndFaults: // a repair succeeds even without a fault
+	case action.Heal, action.Restart, action.Resume, action.EndFaults, action.Settle:
 	default:
 		c.faults++
 	}

@@ -190,7 +190,7 @@ func TestEndOfTest(t *testing.T) {
 		}, true, "the cluster recovered.*\n.*1 operation; porcupine agrees\n"},
 		"scheduled faults": {[]Option{Configure(func(c *raftsim.Config) {
 			c.Schedule = []action.Scheduled{{At: 5 * unit.Second, Action: action.Crash{Member: action.Leader}}}
-		})}, put, true, "the cluster recovered.*\n.*2 operations; porcupine agrees\n"},
+		})}, func(*Cluster) {}, true, "the cluster recovered.*\n.*1 operation; porcupine agrees\n"},
 		"state machine": {[]Option{withBallot}, func(c *Cluster) {
 			_, _ = c.Send(kv.CommandRequest{Command: "ann 1"})
 		}, true, "2 operations; porcupine agrees"},
@@ -198,6 +198,7 @@ func TestEndOfTest(t *testing.T) {
 		"idle":         {nil, func(c *Cluster) { c.Sleep(time.Second) }, false, "nothing was tested.*no request"},
 		"only repairs": {nil, (*Cluster).Heal, false, "nothing was tested.*no fault"},
 		"all refused":  {nil, func(c *Cluster) { _ = c.Put("", "v") }, false, "nothing was tested.*key is not provided"},
+		"empty side":   {nil, func(c *Cluster) { c.Partition(1, 2, 3) }, false, "isolate S1 S2 S3 cuts nothing"},
 		"impossible fault": {nil, func(c *Cluster) {
 			c.Crash(1)
 			c.Crash(1)
@@ -390,6 +391,7 @@ func TestProperty(t *testing.T) {
 			c := New(t, 1)
 			_ = c.Put("k", "v")
 			c.Do(action.Transfer{To: 1})
+			c.Partition(1)
 			c.Heal()
 		},
 	}[bug]
@@ -410,7 +412,8 @@ func TestPropertyFailures(t *testing.T) {
 		"idle":                   "only generated 0 valid tests",
 		"impossible faults":      "only generated 0 valid tests",
 	} {
-		out, temp := runInjected(t, bug, "^TestProperty$", "-rapid.seed=1", "-rapid.checks=10")
+		// With its default limit, rapid would shrink less on a slow machine.
+		out, temp := runInjected(t, bug, "^TestProperty$", "-rapid.seed=1", "-rapid.checks=10", "-rapid.shrinktime=1h")
 		wantReports := 1
 		if strings.HasPrefix(want, "only generated") {
 			wantReports = 0

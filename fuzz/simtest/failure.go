@@ -29,7 +29,7 @@ func reportShrunk(t TB, c *fuzz.Case, o fuzz.Outcome) {
 }
 
 // report prints a failed run, c, and saves the files that explain it. text is the run as a scenario, which may contain
-// the names of Go types. violation is nil if an assertion of the test has failed.
+// the names of Go types. violation is nil if an assertion or an expectation has failed.
 func report(t TB, heading string, c *fuzz.Case, text string, violation *runpage.Violation) {
 	recorder := runpage.New()
 	w, lastEvents := replay(c, recorder)
@@ -60,8 +60,8 @@ func report(t TB, heading string, c *fuzz.Case, text string, violation *runpage.
 	if s != nil {
 		file := syntax.ShellQuote(gotest.SaveReport(t, ".scenario", []byte(text)))
 		fmt.Fprintf(&out, "To replay it: castaway run %s\nTo watch it: castaway play %[1]s\n", file)
-		if violation == nil {
-			out.WriteString("The replay doesn't include your test's assertions, so it might pass.\n")
+		if result.OK() {
+			out.WriteString("The replay passes, because it doesn't include your test's assertions.\n")
 		}
 	}
 	_, _ = fmt.Fprintln(t.Output(), indent(strings.TrimSuffix(out.String(), "\n")))

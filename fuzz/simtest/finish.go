@@ -47,6 +47,7 @@ func (c *Cluster) finish() {
 	c.requireNoViolation()                // before the recovery, which would make the scenario longer
 	for _, s := range c.config.Schedule { // the recovery must follow the faults that Configure has scheduled
 		c.sleep(s.At - c.now())
+		c.countFault(s.Action)
 	}
 	c.Recover()
 
@@ -151,7 +152,7 @@ func (c *Cluster) toCase() fuzz.Case {
 	length := max(tick, (c.world.Now()+tick-1)/tick*tick)
 	c.world.RunUntil(length)
 
-	run := fuzz.Case{Config: c.config, Length: length, Bug: cmp.Or(c.bug(), c.config.Bug)}
+	run := fuzz.Case{Config: c.config, Length: length, Bug: cmp.Or(c.bug, c.config.Bug)}
 	run.Config.Schedule = c.world.Config().Schedule
 	run.Check = func(w *raftsim.World) check.Facts { return checkRun(w, nil) }
 	return run

@@ -26,35 +26,30 @@ type probe struct {
 // call runs f, which calls the user's method. A panic or runtime.Goexit continues.
 func (p *probe) call(f func(), method string, arguments ...string) {
 	p.calls[method]++
-	observe(f, func(panicValue any, frames string) {
+	observe(f, func(panicValue any, problem string) {
 		for i := range arguments {
 			arguments[i] = statediff.Quote(arguments[i])
 		}
-		call := fmt.Sprintf("%s(%s)", method, strings.Join(arguments, ", "))
+		problem = fmt.Sprintf("%s(%s) %s", method, strings.Join(arguments, ", "), problem)
 
 		if panicValue == nil {
-			p.exit = call + " " + callsGoexit + frames
+			p.exit = problem
 		} else {
-			p.lastFailure = fmt.Sprintf("%s panics: %v%s", call, panicValue, frames)
+			p.lastFailure = problem
 		}
 	})
 }
 
-// callsGoexit follows the name of the code that has ended its goroutine.
-const callsGoexit = "calls runtime.Goexit, as t.Fatal and t.Skip do"
-
-// observe runs f. If f does not return, it calls onAbort with the user's stack frames and the value of the panic, or
-// nil for runtime.Goexit. Then the panic or exit continues.
-func observe(f func(), onAbort func(panicValue any, frames string)) {
+// observe runs f. If f does not return, it calls onAbort with the value of the panic, or nil for runtime.Goexit, and
+// with the end of a sentence that describes it and lists the user's stack frames. Then the panic or exit continues.
+func observe(f func(), onAbort func(panicValue any, problem string)) {
 	hasReturned := false
 	defer func() {
-		if hasReturned {
-			return
-		}
-		x := recover()
-		onAbort(x, formatUserFrames())
-		if x != nil {
+		if x := recover(); x != nil {
+			onAbort(x, fmt.Sprint("panics: ", x, formatUserFrames()))
 			panic(x)
+		} else if !hasReturned {
+			onAbort(nil, "calls runtime.Goexit, as t.Fatal and t.Skip do"+formatUserFrames())
 		}
 	}()
 

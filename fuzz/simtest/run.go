@@ -2,6 +2,7 @@ package simtest
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -14,7 +15,6 @@ import (
 	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/internal/seedtest"
 	"github.com/castaway-kv/castaway/internal/seedtest/gotest"
-	"github.com/castaway-kv/castaway/linearize/crosscheck"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/check"
 )
@@ -29,6 +29,7 @@ import (
 //   - Castaway's checker and porcupine disagree about that, which is a bug in Castaway.
 //   - A function passed to [Check] returns an error.
 //   - Two runs with the same seed differ.
+//   - Your code panics.
 //
 // The test also fails if no run tested anything, or if a fault in Config.Schedule never happened in any run. A run
 // tests nothing if it has neither a Check nor a request with a response, or if it fails only because of a fault that
@@ -71,8 +72,10 @@ func Run(t *testing.T, config func(seed uint64) raftsim.Config, options ...Optio
 	}
 
 	r.newSuite(t)
-	r.suite.StartsAlone = true // so that a global map is reported before parallel writes to it end the process
 	gotest.RunSubtests(t, r.suite, r.testSeed)
+	if r.isAborted {
+		return
+	}
 	if summary := r.conclude(t); summary != "" {
 		r.reportPass(t, summary)
 	}
@@ -85,8 +88,8 @@ type runner struct {
 	call   string
 	config func(uint64) raftsim.Config
 
-	// reported is the set of properties whose violation has been printed.
-	reported sync.Map
+	// reported lists the problems that have been printed. A run may use it only after suite.AwaitTurn.
+	reported []string
 	// hasQueries is set once a client has sent a query to the user's state machine.
 	hasQueries atomic.Bool
 	// hasSettled is set once the cluster has recovered in some seed.
@@ -99,27 +102,26 @@ type runner struct {
 	calls map[string]int
 }
 
-// testSeed runs checkSeed. It reports if seed can't be run, or if the user's code ends the goroutine.
+// testSeed runs checkSeed, and ends the test if that returns an error or doesn't return.
 func (r *runner) testSeed(t *testing.T, seed uint64) {
-	if seed >= r.suite.End() {
-		t.Skip("another run ended the test")
-	}
 	p := &probe{calls: map[string]int{}}
 	defer r.addCalls(p)
 
-	var err error
-	observe(func() { err = r.checkSeed(t, seed, p) }, func(panicValue any, frames string) {
-		if panicValue == nil && !t.Skipped() {
-			r.abort(t, seed, cmp.Or(p.exit, "your code "+callsGoexit+frames))
+	observe(func() {
+		if err := r.checkSeed(t, seed, p); err != nil {
+			r.abort(t, seed, err.Error())
+			t.SkipNow() // t has failed, unless a lower seed has ended the test
+		}
+	}, func(_ any, problem string) {
+		if !t.Skipped() {
+			r.abort(t, seed, cmp.Or(p.exit, "the run "+problem))
+			t.SkipNow() // or package testing would end the process
 		}
 	})
-	if err != nil {
-		r.abort(t, seed, err.Error())
-	}
 }
 
 // checkSeed simulates seed, audits the state machine with the requests of that run, and then checks the cluster. It
-// returns an error if seed can't be run.
+// returns an error if seed can't be run, or if other seeds would only add symptoms of what it has found.
 func (r *runner) checkSeed(t *testing.T, seed uint64, p *probe) error {
 	if err := new(r.config(seed)).Validate(); err != nil {
 		return err
@@ -140,10 +142,7 @@ func (r *runner) checkSeed(t *testing.T, seed uint64, p *probe) error {
 	if w.Config().Machine != nil && len(w.Excuses()) == 0 {
 		checkClock := func(script []step) (string, string) { return r.auditClockInChild(t, seed, script) }
 		if finding, detail := r.newAuditor(seed, p).audit(w, mix.NewSource(seed), checkClock); finding != "" {
-			r.stopAt(seed) // other seeds would only add symptoms
-			r.addOutcome(t, seed, &fuzz.Outcome{Property: finding, Detail: detail}, nil, crosscheck.Report{})
-			r.fail(t, r.callSite, seed, finding+"\n"+detail)
-			return nil
+			return errors.New(finding + "\n" + detail)
 		}
 	}
 	return r.testCluster(t, seed, w, memberFailure)
@@ -153,89 +152,50 @@ func (r *runner) checkSeed(t *testing.T, seed uint64, p *probe) error {
 // lastFailure after that run.
 func (r *runner) testCluster(t *testing.T, seed uint64, first *raftsim.World, memberFailure string) error {
 	c := r.newCase(seed)
-	var checks check.List
-	var porcupine crosscheck.Report
+	result := &result{Seed: seed, Verdict: seedtest.Passed}
 	observed := c
 	observed.Check = func(w *raftsim.World) check.Facts {
 		facts := c.Check(w)
-		porcupine = facts.CrossCheck
+		result.porcupine = facts.CrossCheck
 		return facts
 	}
+	var checks check.List
 	o, err := fuzz.RunWith(&observed, fuzz.Options{OnChecks: func(l check.List) { checks = l }})
 	if err != nil {
 		return err
 	}
 	if o.Hash != first.Hash() {
-		r.stopAt(seed)
-		o.Property = nondeterministic
-		o.Excuse = ""
-		o.Detail = r.describeDivergence(seed)
+		detail := r.describeDivergence(seed)
 		if v := first.Violation(); v != nil {
-			o.Detail += "\nIn the original run, " + v.Error()
+			detail += "\nIn the original run, " + v.Error()
 		}
+		return fmt.Errorf("your workload or state machine is not deterministic: %s\n%s", detail, memberFailure)
 	}
-	r.addOutcome(t, seed, &o, checks, porcupine)
 
-	switch {
-	case o.Property == nondeterministic, o.Undecided:
-		r.fail(t, r.callSite, seed, strings.TrimSpace(problemOf(&o)+": "+o.Detail+"\n"+memberFailure))
-	case problemOf(&o) == "":
-	default:
-		finding := fmt.Sprintf("%s (%s)", o.Detail, o.Property)
-		r.fail(t, r.callSite, seed, strings.TrimSpace(finding+"\n"+memberFailure))
+	r.hasSettled.CompareAndSwap(false, o.Settled)
+	r.assess(result, &o, checks)
+	r.suite.Add(result)
+	if result.Verdict < seedtest.Undecided {
+		return nil
+	}
+
+	// Only the lowest seed with each problem is printed, whichever finishes first.
+	problem := cmp.Or(o.Property, "undecided")
+	r.suite.AwaitTurn(seed)
+	if r.isAborted || slices.Contains(r.reported, problem) {
+		t.Skipf("seed %d: %s: a lower seed has already failed", seed, problem)
+	}
+	r.reported = append(r.reported, problem)
+
+	finding := fmt.Sprintf("%s (%s)", o.Detail, problem)
+	r.fail(t, r.callSite, seed, finding+"\n"+memberFailure)
+	if result.Verdict == seedtest.Failed {
 		if !testing.Verbose() { // go test holds the output back until the test ends
 			gotest.Announce(t, finding+"; shrinking the run")
 		}
 		reportShrunk(t, &c, o)
 	}
 	return nil
-}
-
-// abort ends the test, because seed can't be run to its end. It may be called during runtime.Goexit, for which package
-// testing would end the process unless t.FailNow follows.
-func (r *runner) abort(t *testing.T, seed uint64, reason string) {
-	if !t.Failed() { // otherwise seed has its outcome, and was being shrunk
-		r.suite.Add(&result{Seed: seed, Verdict: seedtest.Invalid})
-	}
-	r.stopAt(seed)
-	r.fail(t, r.callSite, seed, reason)
-	t.FailNow()
-}
-
-// stopAt cancels the seeds that come after seed.
-func (r *runner) stopAt(seed uint64) {
-	r.suite.AwaitTurn(seed)
-	r.suite.Stop()
-}
-
-// addOutcome records the outcome of seed. It skips the rest of t if a lower seed has violated the same property.
-func (r *runner) addOutcome(
-	t *testing.T, seed uint64, o *fuzz.Outcome, checks check.List, porcupine crosscheck.Report,
-) {
-	r.hasSettled.CompareAndSwap(false, o.Settled)
-
-	// Skipped faults are judged across all runs, and the other checks one run at a time.
-	isSkip := func(c check.Check) bool { return c.Kind == check.OfAction }
-	skips := slices.DeleteFunc(slices.Clone(checks), func(c check.Check) bool { return !isSkip(c) })
-	r.suite.Add(&result{r.assess(seed, o, slices.DeleteFunc(checks, isSkip)), skips.Gaps(), porcupine})
-
-	if problem := problemOf(o); problem != "" {
-		r.suite.AwaitTurn(seed)
-		if _, isReported := r.reported.LoadOrStore(problem, nil); isReported {
-			t.Skipf("seed %d: %s: already reported for another seed", seed, problem)
-		}
-	}
-}
-
-// problemOf names what makes a seed fail, or returns "".
-func problemOf(o *fuzz.Outcome) string {
-	switch {
-	case o.Excuse != "":
-		return ""
-	case o.Property == "" && o.Undecided:
-		return "undecided"
-	}
-	return o.Property
 }
 
 func (r *runner) addCalls(p *probe) {
@@ -246,9 +206,12 @@ func (r *runner) addCalls(p *probe) {
 	}
 }
 
-// assess returns the verdict of a run.
-func (r *runner) assess(seed uint64, o *fuzz.Outcome, checks check.List) seedtest.Outcome {
-	result := seedtest.Outcome{Seed: seed, Verdict: seedtest.Passed}
+// assess sets the verdict and the gaps of a run's result.
+func (r *runner) assess(result *result, o *fuzz.Outcome, checks check.List) {
+	// Skipped faults are judged across all runs, and the other checks one run at a time.
+	result.gaps = slices.DeleteFunc(checks.Gaps(), func(g check.Gap) bool { return g.Kind != check.OfAction })
+	checks = slices.DeleteFunc(checks, func(c check.Check) bool { return c.Kind == check.OfAction })
+
 	switch {
 	case o.Excuse != "":
 		result.Raise(seedtest.Untested, o.Property+" is violated after a fault that no cluster survives: "+o.Excuse)
@@ -262,7 +225,6 @@ func (r *runner) assess(seed uint64, o *fuzz.Outcome, checks check.List) seedtes
 	case checks.Status() == check.NoVerdict:
 		result.Raise(seedtest.Untested, checks.Deciding().Summary)
 	}
-	return result
 }
 
 // reportPass logs the summary and how often the runs have called each method of the state machine, and fails t if

@@ -61,12 +61,19 @@ type script struct {
 
 func (s *script) test(t *testing.T) {
 	t.Helper()
+	testSeed := func(seed uint64) {
+		defer func() { _ = recover() }() // abort has reported it
+		observe(func() { s.testSeed(seed) }, func(_ any, problem string) { s.abort(t, seed, "the run "+problem) })
+	}
 	if isOneRun := s.scenario.Has("seed") || s.scenario.Config().Benign; isOneRun && s.seeds == nil {
 		s.suite = seedtest.NewSuite[*result](seedtest.Plan{})
-		s.testSeed(s.scenario.Config().Seed)
+		testSeed(s.scenario.Config().Seed)
 	} else {
 		s.newSuite(t)
-		s.suite.Run(gotest.Workers(), s.testSeed)
+		s.suite.Run(gotest.Workers(), testSeed)
+	}
+	if s.isAborted {
+		return
 	}
 
 	if c := s.suite.Conclude(); c.Verdict == seedtest.Failed {
@@ -95,15 +102,12 @@ func (s *script) run(sc *scenario.Scenario) (check.List, crosscheck.Report) {
 }
 
 func (s *script) testSeed(seed uint64) {
-	r := &result{Seed: seed}
-	defer s.suite.Add(r) // even if a Check calls t.Fatal, so that the run counts as unfinished
-
-	var checks check.List
-	checks, r.porcupine = s.run(s.scenario.WithSeed(seed))
-	r.Verdict, r.gaps = seedtest.Passed, checks.Gaps()
+	checks, porcupine := s.run(s.scenario.WithSeed(seed))
+	r := &result{Seed: seed, Verdict: seedtest.Passed, gaps: checks.Gaps(), porcupine: porcupine}
 	if failure := checks.Failure(); failure != nil {
 		r.Raise(seedtest.Failed, failure.Text, failure.Summary)
 	}
+	s.suite.Add(r)
 }
 
 // failureOf returns the check that decides the run of sc.

@@ -133,10 +133,10 @@ func TestScenarioFailures(t *testing.T) {
 		"bug":                   `not linearizable(?s:.*)bug local-leader-read(?s:.*)Porcupine's visualization: /`,
 		"rule":                  "smallest(?s:.*)rule quorum true",
 		"unknown bug":           `unknown bug "no-such-bug"`,
-		"check":                 "neverWritten is violated(?s:.*)smallest",
+		"check":                 "neverWritten is violated(?s:.*)smallest(?s:.*)The replay passes",
 		"allowed check":         "expect verdict violation does not hold",
 		"check after violation": "is violated: invalid argument",
-		"fatal check":           "no verdict: with seed 1, the run did not finish",
+		"fatal check":           `seed 1: the run calls runtime.Goexit(?s:.*)-castaway.seed=1\n`,
 		"idle":                  "NO VERDICT.*nothing was tested",
 		"refused":               "NO VERDICT.*no operation had a response",
 		"skipped":               "NO VERDICT: seed 3: at 1ms crash leader",
@@ -146,6 +146,9 @@ func TestScenarioFailures(t *testing.T) {
 		out, _ := runInjected(t, name, "^TestScript$")
 		if !regexp.MustCompile(want).MatchString(out) || strings.Contains(out, "TestScript/up") {
 			t.Errorf("%s: there is no %s in\n%s", name, want, out)
+		}
+		if strings.Contains(out, "The replay passes") && !strings.Contains(name, "check") {
+			t.Errorf("%s: the replay must fail too:\n%s", name, out)
 		}
 		if strings.Contains(out, "smallest") && replayHash(t, between(out, "castaway run ", "\n")) != between(out, "(hash ", ")") {
 			t.Errorf("%s: the scenario runs with another hash:\n%s", name, out)

@@ -60,10 +60,10 @@ func (c *Cluster) Go(f func()) {
 			}
 		}()
 
-		observe(f, func(p any, frames string) {
+		observe(f, func(p any, problem string) {
 			switch p.(type) {
 			case error, string: // the panic continues in the test's goroutine, whose stack doesn't show its origin
-				c.t.Logf("simtest: a function passed to Go panics: %v%s", p, frames)
+				c.t.Logf("simtest: a function passed to Go %s", problem)
 			}
 		})
 	})

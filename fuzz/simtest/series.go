@@ -23,6 +23,8 @@ type series struct {
 	callSite position
 	// The signature of a failure in suite says what failed, such as the violated property.
 	suite *seedtest.Suite[*result]
+	// isAborted is set once a run has ended the test. A run may use it only after suite.AwaitTurn.
+	isAborted bool
 }
 
 // result is the outcome of one run.
@@ -47,7 +49,8 @@ func (s *series) newSuite(t *testing.T) {
 		count = *s.seeds
 	}
 	s.suite = gotest.NewSuite[*result](t, count)
-	s.suite.KeepGoing = true // another seed may violate another property
+	s.suite.KeepGoing = true   // another seed may violate another property
+	s.suite.StartsAlone = true // so that a global map is reported before parallel writes to it end the process
 }
 
 // hasVerdict reports whether porcupine has decided a history that wasn't empty.
@@ -57,23 +60,32 @@ func hasVerdict(r crosscheck.Report) bool {
 
 // fail fails t with a message about the given line, and prints the command that reruns the test with only this seed.
 func (s *series) fail(t *testing.T, at position, seed uint64, message string) {
-	message += "\nTo reproduce: " + gotest.Command(s.testName, gotest.SeedFlag(seed))
+	message = strings.TrimSpace(message) + "\nTo reproduce: " + gotest.Command(s.testName, gotest.SeedFlag(seed))
 	_, _ = fmt.Fprintf(t.Output(), "%v: seed %d: %s\n", at, seed, strings.TrimSpace(indent(message)))
 	t.Fail()
 }
 
+// abort ends the test because of a problem that would make later runs meaningless, unless a lower seed has already done
+// so. How many of those runs have begun is a matter of timing, so none of their results may be printed.
+func (s *series) abort(t *testing.T, seed uint64, problem string) {
+	s.suite.AwaitTurn(seed)
+	if !s.isAborted {
+		s.isAborted = true
+		s.suite.Stop()
+		s.fail(t, s.callSite, seed, problem)
+	}
+}
+
 // conclude returns the summary of a series that has passed. Otherwise, it reports how many runs have failed in each
-// way or why there is no verdict, and returns "".
+// way or why there is no verdict, and returns "". The series must not have been aborted.
 func (s *series) conclude(t *testing.T) (summary string) {
 	t.Helper()
 	c := gotest.Conclude(t, "simtest", s.suite)
 	results := s.suite.Results()
 
-	var tally check.Tally
 	failures := map[string]int{}
 	verdicts, hasGivenUp := 0, false
 	for _, r := range results {
-		tally.Add(r.Seed, r.gaps)
 		if r.Verdict == seedtest.Failed {
 			failures[r.Signature[0]]++
 		}
@@ -88,6 +100,12 @@ func (s *series) conclude(t *testing.T) (summary string) {
 	}
 	if c.Verdict != seedtest.Passed {
 		return ""
+	}
+
+	// A fault counts only if it has happened in a run that tested something.
+	var tally check.Tally
+	for _, r := range c.Tested {
+		tally.Add(r.Seed, r.gaps)
 	}
 	if g := tally.Missing(); g != nil {
 		t.Errorf("simtest: NO VERDICT: %v", g)

@@ -43,9 +43,11 @@ type Option func(*settings)
 // settings holds the options of one test.
 type settings struct {
 	// seeds is nil unless the test chooses the number of runs.
-	seeds     *int
+	seeds *int
+	// bug is the name of the bug to inject, and numBugs counts the Bug options.
+	bug       string
+	numBugs   int
 	checks    []func(*raftsim.World) error
-	bugs      []string
 	configure []func(*raftsim.Config)
 }
 
@@ -58,6 +60,7 @@ func Seeds(n int) Option { return func(s *settings) { s.seeds = &n } }
 
 // Check adds your own assertion, which is called at the end of each run. The run fails if check returns an error. The
 // report uses the function's name as the name of the violated property, so prefer a named function.
+// [Scenario] and [Run] call it from several goroutines at once, and again for each run that they try while shrinking.
 func Check(check func(*raftsim.World) error) Option {
 	return func(s *settings) { s.checks = append(s.checks, check) }
 }
@@ -67,7 +70,12 @@ func Check(check func(*raftsim.World) error) Option {
 // only with particular requests or faults, such as watches or membership changes.
 //
 // [known bugs]: https://github.com/castaway-kv/castaway/blob/main/docs/learn/examples.md#known-bugs
-func Bug(name string) Option { return func(s *settings) { s.bugs = append(s.bugs, name) } }
+func Bug(name string) Option {
+	return func(s *settings) {
+		s.bug = name
+		s.numBugs++
+	}
+}
 
 // Configure lets you change the configuration before [New] starts the cluster, for example to set the seed, a state
 // machine, or clients that run a workload in the background.
@@ -87,32 +95,24 @@ func readOptions(t TB, options []Option, isOneRun bool) (s settings) {
 		t.Fatalf("simtest: New performs one run, so it doesn't take Seeds: call it in rapid.Check to try many")
 	case !isOneRun && len(s.configure) > 0:
 		t.Fatalf("simtest: only New takes Configure: change the scenario or the configuration itself")
-	case len(s.bugs) > 1:
+	case s.numBugs > 1:
 		t.Fatalf("simtest: a run can have only one Bug: use a subtest for each")
-	case len(s.bugs) == 1:
+	case s.numBugs == 1:
 		empty, _ := scenario.Parse("castaway 1\nrun 1s")
 		s.injectBug(t, empty) // the parser knows which names are valid
 	}
 	return s
 }
 
-// bug returns the name of the bug to inject, or "".
-func (s *settings) bug() string {
-	if len(s.bugs) == 0 {
-		return ""
-	}
-	return s.bugs[0]
-}
-
 // injectBug returns sc with the test's bug, if it has one, in place of its own.
 func (s *settings) injectBug(t TB, sc *scenario.Scenario) *scenario.Scenario {
 	t.Helper()
-	if len(s.bugs) == 0 {
+	if s.numBugs == 0 {
 		return sc
 	}
-	lines := []string{"bug " + kv.Quote(s.bug())}
-	if rule.IsStatement(s.bug()) {
-		lines = strings.Split(s.bug(), bugs.Separator)
+	lines := []string{"bug " + kv.Quote(s.bug)}
+	if rule.IsStatement(s.bug) {
+		lines = strings.Split(s.bug, bugs.Separator)
 	}
 
 	sc, err := sc.WithoutBug().WithChanges(lines)

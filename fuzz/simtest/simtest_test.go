@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"github.com/castaway-kv/castaway/internal/seedtest/gotest"
@@ -30,6 +31,9 @@ type ballot struct {
 	bug string
 }
 
+// dice stands in for random numbers, with which a test of the report would be flaky.
+var dice atomic.Int64
+
 func (b *ballot) Apply(command string) string {
 	var name string
 	var n int
@@ -42,7 +46,7 @@ func (b *ballot) Apply(command string) string {
 	if b.bug == "panic" && n == 3 {
 		panic("third vote")
 	}
-	if b.bug == "random" && rand.N(50) == 0 {
+	if b.bug == "random" && dice.Add(1)%50 == 0 {
 		return "many"
 	}
 	return fmt.Sprint(b.votes[name])
@@ -177,6 +181,38 @@ func TestFindings(t *testing.T) {
 	}
 }
 
+// TestLateAbort fails, for TestOutputIgnoresCores, if BUG is set. Seed 3 ends the test while higher seeds, which fail
+// in other ways, are running.
+func TestLateAbort(t *testing.T) {
+	check := Check(func(w *raftsim.World) error {
+		switch seed := w.Config().Seed; {
+		case seed < 3:
+			return nil
+		case seed%2 == 1:
+			panic(fmt.Sprint("seed ", seed))
+		}
+		return os.ErrInvalid
+	})
+	switch os.Getenv("BUG") {
+	case "Run":
+		Run(t, election(""), check)
+	case "Scenario":
+		Scenario(t, staleRead, check)
+	}
+}
+
+func TestOutputIgnoresCores(t *testing.T) {
+	for _, harness := range []string{"Run", "Scenario"} {
+		for _, cores := range []string{"1", "8"} {
+			out, _ := runInjected(t, harness, "^TestLateAbort$", "-test.cpu="+cores, "-test.parallel="+cores)
+			if !strings.Contains(out, "seed 3: the run panics: seed 3\n") || strings.Count(out, "To reproduce") != 1 ||
+				strings.Contains(out, "runs fail") || crashLine.MatchString(out) {
+				t.Errorf("%s with %s cores:\n%s", harness, cores, out)
+			}
+		}
+	}
+}
+
 // between returns the first text between two others.
 func between(text, before, after string) string {
 	_, text, _ = strings.Cut(text, before)
@@ -225,6 +261,9 @@ func TestMisused(t *testing.T) {
 		if bug == "fatal check" {
 			t.Fatal("wrong")
 		}
+		if bug == "check panics" {
+			panic("wrong")
+		}
 		return nil
 	}))
 }
@@ -244,7 +283,8 @@ func TestMessages(t *testing.T) {
 		{"TestQueueVariant", "Clone panics", `seed 0: Clone\(\) panics: no copy\s+\S+audit_test.go:\d+: `},
 		{"TestQueueVariant", "Goexit", `Apply\("\w+ 1"\) calls runtime.Goexit.*\s+\S+audit_test.go:.*\s+To reproduce`},
 		{"TestQueueVariant", "late Goexit", `simulated clock.*\s+Apply\("\w+ 1"\) calls runtime.Goexit`},
-		{"TestMisused", "fatal check", `your code calls runtime.Goexit(?s:.*)simtest_test.go:.*\s+To reproduce`},
+		{"TestMisused", "fatal check", `the run calls runtime.Goexit(?s:.*)simtest_test.go:.*\s+To reproduce`},
+		{"TestMisused", "check panics", `seed 0: the run panics: wrong\s+\S+simtest_test.go:.*\s+To reproduce`},
 		{"TestMisused", "event", `did you mean "becomes-leader"`},
 	} {
 		if out, _ := runInjected(t, test.bug, "^"+test.name+"$"); !regexp.MustCompile(test.want).MatchString(out) {
@@ -289,7 +329,7 @@ func TestWarnings(t *testing.T) {
 func TestArtifacts(t *testing.T) {
 	dir := t.TempDir()
 	out, _ := runInjected(t, "repeated", "^TestInjected$", "-test.artifacts", "-test.outputdir", dir, "-test.v")
-	if !regexp.MustCompile(`seed \d+: countedOnce: already reported`).MatchString(out) {
+	if !regexp.MustCompile(`seed \d+: countedOnce: a lower seed has already failed`).MatchString(out) {
 		t.Errorf("no duplicate is reported by its property alone:\n%s", out)
 	}
 	if page := between(out, "HTML report: ", "\n"); !strings.HasPrefix(page, dir) {
@@ -348,9 +388,25 @@ func TestSkippedFault(t *testing.T) {
 	Run(t, func(seed uint64) raftsim.Config { return s.WithSeed(seed).Config() }, Seeds(3))
 }
 
+// TestExcusedFault fails, for TestFaultThatNeverHappens, if BUG is set. Its fault is skipped in the run that passes, and
+// excuses a violation in the other.
+func TestExcusedFault(t *testing.T) {
+	if os.Getenv("BUG") == "" {
+		return
+	}
+	Run(t, func(seed uint64) raftsim.Config {
+		s, _ := scenario.Parse(fmt.Sprintf("castaway 1\nbeyond-model\nclient a manual\nat 1s client a put k%d 1\n"+
+			"at 2s disk S1 corrupt-value k1\nrun 3s", seed))
+		return s.Config()
+	}, Seeds(2))
+}
+
 func TestFaultThatNeverHappens(t *testing.T) {
 	const want = "NO VERDICT: seeds 0, 1, and 2: at 1ms isolate leader: this was skipped because"
 	if out, _ := runInjected(t, "1ms", "^TestSkippedFault$"); !strings.Contains(out, want) || strings.Contains(out, "runs passed") {
+		t.Error(out)
+	}
+	if out, _ := runInjected(t, "set", "^TestExcusedFault$"); !strings.Contains(out, "NO VERDICT: seed 0: at 2s disk") {
 		t.Error(out)
 	}
 }
