@@ -60,7 +60,9 @@ func (m *Model[S, I, O]) Joined(history []Event[I, O]) Model[[]any, I, O] {
 // checkAcrossPartitions makes sure that v, a pass of each partition on its own, also keeps each client's operations in
 // order across them. If the partitions' orders don't fit together, it searches all partitions at once.
 func (mc *modelChecker[S, I, O]) checkAcrossPartitions(v *Verdict, opts Options) {
-	if order, ok := mc.interleave(v.Order); ok {
+	at := func(i int) (ties.Op, bool) { return mc.history[i].place(), !mc.canSkip(&mc.history[i]) }
+	partition := func(i int) string { return mc.Partition(mc.history[i].Input) }
+	if order, ok := ties.Interleave(v.Order, len(mc.history), at, partition); ok {
 		v.Order = order
 		return
 	}
@@ -80,42 +82,4 @@ func (mc *modelChecker[S, I, O]) checkAcrossPartitions(v *Verdict, opts Options)
 			"use a finer clock, or --separate-keys to accept that"
 	case Linearizable:
 	}
-}
-
-// interleave sorts merged, a result of mergeOrders, topologically: each operation follows the previous one of its
-// partition and its client's tie. It returns false if these form a cycle. Only operations that take effect at the same
-// time change places, so the order still respects real time.
-func (mc *modelChecker[S, I, O]) interleave(merged []int) (order []int, ok bool) {
-	tied := ties.Find(len(mc.history), func(i int) (ties.Op, bool) {
-		return mc.history[i].place(), !mc.canSkip(&mc.history[i])
-	})
-	previous := ties.Predecessors{}
-	last := map[string]int{}
-	for _, i := range merged {
-		name := mc.Partition(mc.history[i].Input)
-		if before, ok := last[name]; ok {
-			previous[i] = before
-		}
-		last[name] = i
-	}
-
-	isVisited := make([]bool, len(mc.history))
-	var visit func(i int)
-	visit = func(i int) {
-		if isVisited[i] {
-			return
-		}
-		isVisited[i] = true
-
-		for _, predecessors := range []ties.Predecessors{previous, tied} {
-			if before, ok := predecessors[i]; ok {
-				visit(before)
-			}
-		}
-		order = append(order, i)
-	}
-	for _, i := range merged {
-		visit(i)
-	}
-	return order, previous.Allow(order) && tied.Allow(order)
 }

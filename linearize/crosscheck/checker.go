@@ -25,8 +25,9 @@ type Checker struct {
 	// partitions that prove the last verdict: all of them for a pass, or the violating partition.
 	partitions, decided [][]porcupine.Operation
 
-	// joined, if not nil, returns a checker of all partitions together, because ties connect them.
-	joined func() *Checker
+	// join, if not nil, takes the linearizations of all partitions. If they can't keep each client's operations in
+	// order, it returns a checker of all partitions together, and otherwise nil.
+	join func(linearizations []int) *Checker
 
 	// lookAhead, if set, prunes the search: a write is not linearized until all operations that returned an older
 	// revision have been.
@@ -88,8 +89,14 @@ func ForModel[S, I, O any](m linearize.Model[S, I, O], history []linearize.Event
 			a.findTies(ops)
 		}
 	}
-	if m.SequentialClients && len(c.partitions) > 1 && a.hasCrossingTies(c.partitions) {
-		c.joined = func() *Checker { return ForModel(m.Joined(history), history) }
+	if m.SequentialClients && len(c.partitions) > 1 {
+		c.join = func(linearizations []int) *Checker {
+			partition := func(i int) string { return m.Partition(history[i].Input) }
+			if _, ok := ties.Interleave(linearizations, len(history), a.place, partition); ok {
+				return nil
+			}
+			return ForModel(m.Joined(history), history)
+		}
 	}
 	c.model = a.model()
 	return c
@@ -142,33 +149,20 @@ func (a *porcupineAdapter[S, I, O]) partitions() (all [][]porcupine.Operation) {
 	return all
 }
 
+// place returns the client and the times of operation i, and whether it can have taken effect.
+func (a *porcupineAdapter[S, I, O]) place(i int) (ties.Op, bool) {
+	e := &a.history[i]
+	op := ties.Op{Client: e.Client, Call: e.Call, Return: e.Return, IsOpen: e.Outcome == linearize.Unknown}
+	return op, e.Outcome != linearize.Refused
+}
+
 // findTies adds the ties among ops, which form a partition, to a.predecessors.
 func (a *porcupineAdapter[S, I, O]) findTies(ops []porcupine.Operation) {
 	a.predecessors.AddPartition(len(ops), func(k int) (ties.Op, int) {
 		i := ops[k].Input.(int)
-		e := &a.history[i]
-		return ties.Op{Client: e.Client, Call: e.Call, Return: e.Return, IsOpen: e.Outcome == linearize.Unknown}, i
+		op, _ := a.place(i)
+		return op, i
 	})
-}
-
-// hasCrossingTies reports whether two clients move on to another partition at the same time, without which the
-// partitions' orders always fit together.
-func (a *porcupineAdapter[S, I, O]) hasCrossingTies(partitions [][]porcupine.Operation) bool {
-	ops := slices.Concat(partitions...)
-	slices.SortFunc(ops, func(x, y porcupine.Operation) int { return cmp.Compare(x.Input.(int), y.Input.(int)) })
-	whole := porcupineAdapter[S, I, O]{history: a.history}
-	whole.findTies(ops)
-
-	movers := map[int64]int{}
-	for i, e := range a.history {
-		if before, ok := whole.predecessors[i]; ok && a.Partition(e.Input) != a.Partition(a.history[before].Input) {
-			if client, ok := movers[e.Call]; ok && client != e.Client {
-				return true
-			}
-			movers[e.Call] = e.Client
-		}
-	}
-	return false
 }
 
 // mustWait reports whether operation i has a predecessor that is missing from prefix.
@@ -263,15 +257,18 @@ func (c *Checker) Check(opts linearize.Options) linearize.Verdict {
 	c.decided = nil
 	c.clientName = opts.ClientName
 
-	c.checkPartitions(&v)
+	linearizations := c.checkPartitions(&v)
 	v.Steps = c.budget.Steps
-	if v.Result != linearize.Linearizable || c.joined == nil || opts.SeparateKeys {
+	if v.Result != linearize.Linearizable || c.join == nil || opts.SeparateKeys {
+		return v
+	}
+	joined := c.join(linearizations)
+	if joined == nil {
 		return v
 	}
 
-	counts := c.counts
-	*c = *c.joined()
-	c.counts = counts
+	joined.counts = c.counts
+	*c = *joined
 	if v = c.Check(opts); v.Result == linearize.Violation {
 		v.Rule = linearize.RuleClientOrder
 	} else if v.Result == linearize.Undecided {
@@ -280,10 +277,11 @@ func (c *Checker) Check(opts linearize.Options) linearize.Verdict {
 	return v
 }
 
-// checkPartitions checks all partitions and stores the result in v. It runs them one at a time, because porcupine's
-// parallel search would spend the budget nondeterministically. The step limit per partition grows in rounds, so that
-// a hard partition does not hide a violation in another.
-func (c *Checker) checkPartitions(v *linearize.Verdict) {
+// checkPartitions checks all partitions and stores the result in v. After a pass, it returns their linearizations, one
+// after the other. It runs them one at a time, because porcupine's parallel search would spend the budget
+// nondeterministically. The step limit per partition grows in rounds, so that a hard partition does not hide a
+// violation in another.
+func (c *Checker) checkPartitions(v *linearize.Verdict) (linearizations []int) {
 	undecided := c.partitions
 	for maxSteps := int64(1 << 14); len(undecided) > 0; maxSteps *= 8 {
 		if len(undecided) == 1 {
@@ -297,14 +295,12 @@ func (c *Checker) checkPartitions(v *linearize.Verdict) {
 			case result == linearize.Violation:
 				c.decided = [][]porcupine.Operation{ops}
 				c.describeViolation(v, ops, c.withoutLookAhead(ops, longest))
-				return
+				return nil
 			case result == linearize.Linearizable:
-				if len(c.partitions) == 1 {
-					v.Order = longest.order()
-				}
+				linearizations = append(linearizations, longest.order()...)
 			case c.budget.Exhausted:
 				v.Reason = fmt.Sprintf("porcupine ran out of budget after %d steps", c.budget.Steps)
-				return
+				return nil
 			case c.bytes > c.maxBytes:
 				// Continue, because another partition may still have a violation.
 				v.Reason = fmt.Sprintf("porcupine ran out of budget: it needs more than %d MB", c.maxBytes>>20)
@@ -320,6 +316,10 @@ func (c *Checker) checkPartitions(v *linearize.Verdict) {
 		v.Result = linearize.Linearizable
 		c.decided = c.partitions
 	}
+	if len(c.partitions) == 1 {
+		v.Order = linearizations
+	}
+	return linearizations
 }
 
 // search runs porcupine on the partition ops for up to maxSteps, and returns the result and the longest partial

@@ -129,3 +129,43 @@ func (p Predecessors) Allow(order []int) bool {
 	}
 	return true
 }
+
+// Interleave takes the linearizations of all partitions, and sorts them topologically: each operation follows the
+// previous one of its partition and its tie. It returns false if these form a cycle. n and at are as for Find.
+//
+// Real time needs no edges of its own. No edge leads back in time, so only operations that take effect at the same time
+// can form a cycle, and only those change places if linearizations is already in order of time.
+func Interleave(
+	linearizations []int, n int, at func(i int) (Op, bool), partition func(i int) string,
+) (order []int, ok bool) {
+	tied := Find(n, at)
+	previous := Predecessors{}
+	last := map[string]int{}
+	for _, i := range linearizations {
+		name := partition(i)
+		if before, ok := last[name]; ok {
+			previous[i] = before
+		}
+		last[name] = i
+	}
+
+	isVisited := make([]bool, n)
+	var visit func(i int)
+	visit = func(i int) {
+		if isVisited[i] {
+			return
+		}
+		isVisited[i] = true
+
+		for _, predecessors := range []Predecessors{previous, tied} {
+			if before, ok := predecessors[i]; ok {
+				visit(before)
+			}
+		}
+		order = append(order, i)
+	}
+	for _, i := range linearizations {
+		visit(i)
+	}
+	return order, previous.Allow(order) && tied.Allow(order)
+}
