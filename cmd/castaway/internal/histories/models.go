@@ -73,7 +73,7 @@ func hasStoppedClock(entries []history.Entry) bool {
 	hasSeveralClients := false
 	for i := range entries {
 		e := &entries[i]
-		if e.Outcome == linearize.Unknown {
+		if e.Outcome != linearize.Completed {
 			continue
 		}
 
