@@ -35,14 +35,14 @@ everything that needs a healthy cluster.`,
   castaway eventually --within 30s -- curl -f http://127.0.0.1:8008/health`,
 		Args: cobra.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, check []string) error {
-			if err := sendCommand(cmd.Context(), "suspend-faults"); err != nil {
+			ctx := cmd.Context()
+			cli.SetGracefulShutdown(true) // the faults must also start again if a test framework ends this command
+			if err := sendCommand(ctx, "suspend-faults"); err != nil {
 				return err
 			}
 
-			ctx := cmd.Context()
-			cli.SetGracefulShutdown(true) // the faults must also start again if a test framework ends this command
 			err := cmp.Or(repeatCheck(ctx, check, limit), context.Cause(ctx))
-			return cli.Failure(errors.Join(err, sendCommand(context.WithoutCancel(ctx), "resume-faults")))
+			return cli.Failure(errors.Join(err, sendCommand(ctx, "resume-faults")))
 		},
 		DisableFlagsInUseLine: true,
 	}
@@ -50,10 +50,11 @@ everything that needs a healthy cluster.`,
 	return cmd
 }
 
-// sendCommand sends a command to the control API that the environment names.
+// sendCommand sends a command to the control API that the environment names, even after a signal.
 func sendCommand(ctx context.Context, command string) error {
 	url := os.Getenv("CASTAWAY_URL") + "/command"
-	request, err := http.NewRequestWithContext(ctx, http.MethodPost, url, strings.NewReader(command))
+	body := strings.NewReader(command)
+	request, err := http.NewRequestWithContext(context.WithoutCancel(ctx), http.MethodPost, url, body)
 	if err != nil {
 		return fmt.Errorf("CASTAWAY_URL: %w", err)
 	}
