@@ -99,7 +99,7 @@ function VerdictButton({ player }: { player: Player }) {
       {!isEmpty && <Icon name={icon} />} {text}
       {excusedBy && ", excused"}
       {!property && verdict.numSkipped > 0 && `, ${describeSkipped(verdict)}`}{" "}
-      {operations > 0 && !isEmpty && <span class="soft desk">{count}</span>}
+      {operations > 0 && !isUntested && <span class="soft desk">{count}</span>}
     </MenuButton>
   );
 }
@@ -125,7 +125,7 @@ function verdictMenu(player: Player, verdict: Verdict): MenuPage {
     content: [
       ...(harm?.text ?? []),
       verdict.result === "undecided" && verdict.reason && `There is no verdict: ${verdict.reason}.`,
-      excusedBy && `No cluster could survive this fault: ${excusedBy}.`,
+      excusedBy && `A fault that Raft isn’t designed to survive might explain this: ${excusedBy}.`,
       leftOut,
       crossCheck?.text,
     ].map((text) => text && <p key={text}>{text}</p>),
