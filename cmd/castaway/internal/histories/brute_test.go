@@ -215,10 +215,11 @@ func bruteStatus(ops []coarseOp, events []coarseEvent, order string, hasRevision
 		}
 	}
 
-	isStopped, isAnswered := true, false
+	answeredTimes := map[int]bool{}
 	for a, x := range ops {
-		isStopped = isStopped && x.call == ops[0].call && (x.isUnknown || x.ret == x.call)
-		isAnswered = isAnswered || !x.isUnknown
+		if !x.isUnknown {
+			answeredTimes[x.call], answeredTimes[x.ret] = true, true
+		}
 		for b, y := range ops {
 			isContradicted := (returns[a] < calls[b] && x.ret > y.call) || (returns[a] > calls[b] && x.ret < y.call)
 			if order == "" && !x.isUnknown && isContradicted {
@@ -236,7 +237,7 @@ func bruteStatus(ops []coarseOp, events []coarseEvent, order string, hasRevision
 	switch {
 	case !hasOrder(ops, 0, coarseStore{}, hasRevisions, precedes):
 		return cli.StatusFailed
-	case !isAnswered, isStopped && order != linesOrder:
+	case len(answeredTimes) == 0, len(answeredTimes) == 1 && order != linesOrder:
 		return cli.StatusUndecided
 	}
 	return cli.StatusOK

@@ -67,12 +67,13 @@ func (c *fileChecker) checkEntries(f *findings) error {
 	return err
 }
 
-// hasStoppedClock reports whether the answered entries come from several clients but all have the same times.
+// hasStoppedClock reports whether entries come from several clients, but all answered ones have the same times.
 func hasStoppedClock(entries []history.Entry) bool {
 	var first *history.Entry
 	hasSeveralClients := false
 	for i := range entries {
 		e := &entries[i]
+		hasSeveralClients = hasSeveralClients || e.Client != entries[0].Client
 		if e.Outcome != linearize.Completed {
 			continue
 		}
@@ -81,9 +82,8 @@ func hasStoppedClock(entries []history.Entry) bool {
 		if e.Call != first.Call || e.Return != first.Call {
 			return false
 		}
-		hasSeveralClients = hasSeveralClients || e.Client != first.Client
 	}
-	return hasSeveralClients
+	return hasSeveralClients && first != nil
 }
 
 // chooseModel selects the model, which is the named one unless name is "", and brings the operations into its form.
