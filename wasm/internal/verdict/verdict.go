@@ -91,10 +91,12 @@ func (c *Checker) gatherFacts(w *raftsim.World, logicalTime int64, v *check.Verd
 	return facts
 }
 
-// skips returns the actions that haven't taken effect. One that's still waiting counts only if its scenario has ended.
+// skips returns the actions that have had no effect. One that's still waiting counts only if its scenario has ended.
 func (c *Checker) skips(w *raftsim.World) []raftsim.Skip {
-	mightHappen := func(s raftsim.Skip) bool { return s.IsWaiting && (w.Now() < c.end || s.At >= c.end) }
-	return slices.DeleteFunc(w.Skips(), mightHappen)
+	return slices.DeleteFunc(w.Skips(), func(s raftsim.Skip) bool {
+		mightHappen := s.IsWaiting && (w.Now() < c.end || s.At >= c.end)
+		return mightHappen || s.IsPartial
+	})
 }
 
 // listGuarantees returns the results of the guarantees and the workloads' invariants up to logicalTime.

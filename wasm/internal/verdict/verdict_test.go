@@ -166,6 +166,7 @@ func TestExcusesAndSkips(t *testing.T) {
 		{corruption + "at 2.5s client you@S3 get z\n", "", protocol.ResultViolation, true},
 		{"rule read-is-confirmed false\nclient A B C register r\n" + strings.Replace(corruption, "at 2s", "at 1s isolate S2\nat 2s", 1), "", protocol.ResultViolation, false},
 		{"at 1ms isolate leader\n", "At 1ms isolate leader: this was skipped because there is no running leader.", protocol.ResultLinearizable, false},
+		{"at 1s crash S1\nat 2s crash S1 S2\n", "", protocol.ResultLinearizable, false},
 		{"at 1s when snapshot-saved heal\n", "At 1s when snapshot-saved heal: this never happened.", protocol.ResultLinearizable, false},
 	} {
 		sc, err := scenario.Parse("castaway 1\n" + test.text + "run 3s\n")
