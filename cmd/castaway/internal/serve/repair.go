@@ -41,7 +41,7 @@ again.`,
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := o.repair(args[0], cmd.InOrStdin(), cmd.OutOrStdout()); err != nil {
-				return cli.Failure(fmt.Errorf("castaway repair: %w", err))
+				return directoryError("repair", err)
 			}
 			return nil
 		},
@@ -156,6 +156,14 @@ castaway repair.`,
 	}
 }
 
+// directoryError names the command in err. If there is no data directory, its argument is wrong.
+func directoryError(command string, err error) error {
+	if err = fmt.Errorf("castaway %s: %w", command, err); errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	return cli.Failure(err)
+}
+
 // verify checks the data directory dir, and prints the result.
 func verify(out *terminal.Printer, dir string) error {
 	r, err := server.Verify(dir)
@@ -164,7 +172,7 @@ func verify(out *terminal.Printer, dir string) error {
 			terminal.Castaway("To see what a repair would save", "repair", dir))
 	}
 	if err != nil {
-		return cli.Failure(fmt.Errorf("castaway verify: %w", err))
+		return directoryError("verify", err)
 	}
 
 	out.Check(linearize.Holds, fmt.Sprintf("the log: %d %s, up to index %d, in %d bytes",
