@@ -11,8 +11,8 @@
 //     number of steps, and also several loops that interleave.
 //  2. If many steps remain, the same is done with steps that differ only in their numbers, such as "put n 7" and
 //     "put n 8". Numbers matter most around a fault, a new error and the end, so each client's steps there are exempt.
-//  3. If there are still too many, those are omitted that add least: the middle ones of the many that come from the
-//     same line with the same status. A line that has sent few requests keeps all of them.
+//  3. If there are still too many, those closest to a fault or to the end are kept, with the lines of the program
+//     taking turns. A line's errors get turns of their own, and a line that has sent few requests keeps all of them.
 //
 // The stages can be applied again to their own result, which is how a Recorder bounds its memory.
 package steps

@@ -1,7 +1,6 @@
 package steps
 
 import (
-	"cmp"
 	"hash/maphash"
 	"slices"
 )
@@ -157,78 +156,41 @@ func (l List) nearTrouble(shapes []key) []bool {
 	return isNear
 }
 
-// choose marks the steps to keep, if there is only room for limit. The last one is always among them.
+// choose marks at most limit steps: those closest to a fault or to the end, with the lines of the program taking turns.
+// The last step and those that a hazard cites are among them.
 func (l List) choose(limit int) []bool {
-	if len(l) <= limit {
-		return slices.Repeat([]bool{true}, len(l))
+	distances := make([]int, len(l))
+	var order []int // indexes of l, with the best first
+	next, previous := len(l)-1, -len(l)
+	for i := range slices.Backward(l) {
+		if l[i].IsFault {
+			next = i
+		}
+		distances[i] = next - i
+		order = append(order, i)
 	}
-
-	// Score each step's redundancy; the steps with the lowest scores are kept. The score grows with the number of
-	// similar steps both before and after it, so the first and the last repetitions are kept longest.
-	shapes := l.keys((*Step).shapeKey)
-	inSite := depths(l.keys((*Step).siteKey))
-	inShape := depths(shapes)
-	isNear := l.nearTrouble(shapes)
-	redundancy := make([]int, len(l))
-	order := make([]int, len(l)) // indexes of l, sorted by redundancy below
 	for i := range l {
-		n := min(inSite[i], 4+inSite[i]/8) + 2*inShape[i]
-		switch {
-		case l[i].IsFault:
-			n /= 4
-		case l[i].IsTrouble() && l[i].Revision > 0: // a change that its client does not know of
-			n = inShape[i]/2 - 1
-		case isNear[i]:
-			n = min(inSite[i], 4) + inShape[i]
-		default:
-			n *= 3
+		if l[i].IsFault {
+			previous = i
 		}
-		order[i] = i
-		redundancy[i] = n
+		distances[i] = min(distances[i], i-previous)
 	}
+	slices.SortStableFunc(order, func(i, j int) int { return distances[i] - distances[j] })
 
-	// Omitted steps hurt most at the end and around the faults. So reserve a quarter of the limit for the last steps,
-	// and divide another quarter among the faults.
-	keep := func(from, to int) {
-		for i := max(from, 0); i < min(to, len(l)); i++ {
-			redundancy[i] = -1
+	turns := make([]int, len(l))
+	taken := map[key]int{}
+	for _, i := range order {
+		if !l[i].IsCited {
+			site := l[i].siteKey().with(l[i].Title) // each fault takes turns like a line of its own
+			taken[site]++
+			turns[i] = taken[site]
 		}
 	}
-	keep(len(l)-limit/4, len(l))
-	faults := slices.DeleteFunc(slices.Clone(order), func(i int) bool { return !l[i].IsFault })
-	for n, i := range faults {
-		if n < limit/3 { // the share might not even cover the fault's own step
-			keep(i, i+1)
-		}
-		share := limit / 4 / len(faults)
-		keep(i-share/4, i-share/4+share)
-	}
+	slices.SortStableFunc(order, func(i, j int) int { return turns[i] - turns[j] })
 
-	for i := range l {
-		if l[i].IsCited {
-			redundancy[i] = -2
-		}
-	}
-
-	slices.SortFunc(order, func(i, j int) int { return cmp.Or(redundancy[i]-redundancy[j], j-i) })
 	isKept := make([]bool, len(l))
-	for _, i := range order[:limit] {
+	for _, i := range order[:min(limit, len(l))] {
 		isKept[i] = true
 	}
 	return isKept
-}
-
-// depths returns, for each key, the number of equal keys before it or after it, whichever is less. For five equal keys,
-// that is 0 1 2 1 0.
-func depths(keys []key) []int {
-	list := make([]int, len(keys))
-	counts := map[key]int{}
-	for i, k := range keys {
-		list[i] = counts[k]
-		counts[k]++
-	}
-	for i, k := range keys {
-		list[i] = min(list[i], counts[k]-1-list[i])
-	}
-	return list
 }

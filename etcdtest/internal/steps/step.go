@@ -168,8 +168,7 @@ func (l List) Lines(h *Hazard) iter.Seq2[string, bool] {
 	}
 }
 
-// brief is like String, but keeps only the faults, the last steps, and the steps that are least like the others. Their
-// numbers show the gaps.
+// brief is like String, but keeps fewer steps. Their numbers show the gaps.
 func (l List) brief() (text string) {
 	for i, isKept := range l.choose(maxBriefSteps) {
 		if isKept {

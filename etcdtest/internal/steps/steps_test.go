@@ -91,6 +91,49 @@ func TestLongRun(t *testing.T) {
 	}
 }
 
+func TestBriefSteps(t *testing.T) {
+	// Each word is a step from the line that its letters name. Faults begin with *.
+	for _, c := range []struct{ name, steps, want string }{
+		{"few", "a1 *f a2", "a1 *f a2"},
+		{"no fault", series("a", 1, 40), series("a", 29, 40)},
+		{
+			"around a fault", series("a", 1, 20) + "*f " + series("a", 21, 40),
+			series("a", 18, 20) + "*f " + series("a", 21, 23) + series("a", 36, 40),
+		},
+		{"a rare line", series("a", 1, 20) + "b1 " + series("a", 21, 40), "b1 " + series("a", 30, 40)},
+		{
+			"faults among many lines", "*f a b *g c *h d *i e *j f g h i j k l m n o p q r s t",
+			"*f b *g c *h d *i e *j f s t",
+		},
+		{"a fault that repeats", "*f b1 " + strings.Repeat("*g ", 20) + "a1", "*f b1 " + strings.Repeat("*g ", 9) + "a1"},
+	} {
+		var list List
+		for word := range strings.FieldsSeq(c.steps) {
+			s := Step{Kind: figure.EventRow, Source: strings.TrimRight(word, "0123456789"), Request: word}
+			if word[0] == '*' {
+				s = Fault(word)
+			}
+			list = append(list, s)
+		}
+
+		var got []string
+		for line := range strings.Lines(list.brief()) {
+			_, text, _ := strings.Cut(line, ". ")
+			got = append(got, strings.Fields(text)[0])
+		}
+		if !slices.Equal(got, strings.Fields(c.want)) {
+			t.Errorf("%s: got %v, want %s", c.name, got, c.want)
+		}
+	}
+}
+
+func series(line string, first, last int) (text string) {
+	for n := range strings.FieldsSeq(numbers(first, last)) {
+		text += line + n + " "
+	}
+	return text
+}
+
 func TestClip(t *testing.T) {
 	words := []string{"if", "mod(key)", "then", "put", "else", "get", "…"}
 	for n := range 20 {
