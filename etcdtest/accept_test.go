@@ -134,8 +134,23 @@ func init() {
 			test: unsaved, options: options{losses}, fails: true,
 			want: []string{
 				`other messages:\n.*the address 0 was not saved\n.*only=lost-response:write:saveAddress`,
-				`"the name \* was not saved",\n.*LostResponse}\),\n.*"the address \* was not saved",\n.*LostResponse}\),\n`,
+				`"the name \* was not saved",\n.*LostResponse, At: "write", In: "saveName"}\),\n`,
+				`"the address \* was not saved",\n.*LostResponse, At: "write", In: "saveAddress"}\),\n`,
 			},
+		},
+		"nothing-after-a-crash": {
+			test: func(t *testing.T, cluster *etcdtest.Cluster) {
+				var starts atomic.Int64
+				cluster.Process(func(client *clientv3.Client) {
+					starts.Add(1)
+					_ = saveName(t, client)
+				})
+				if starts.Load() > 1 {
+					t.Error("it has started twice")
+				}
+			},
+			options: options{only(faults.ProgramCrash)}, fails: true,
+			want: []string{`started twice",\n.*faults.ProgramCrash}\),\n`},
 		},
 		"nothing-in-random-runs": {
 			test: unsaved, options: options{only(faults.QuorumLoss)}, fails: true, slow: true,

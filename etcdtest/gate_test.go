@@ -4,6 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
+	"path"
+	"path/filepath"
 	"runtime"
 	"strings"
 	"sync/atomic"
@@ -15,6 +18,7 @@ import (
 
 	"github.com/castaway-kv/castaway/etcdtest"
 	"github.com/castaway-kv/castaway/etcdtest/faults"
+	"github.com/castaway-kv/castaway/internal/seedtest/gotest"
 )
 
 // These subjects check that a pass means that Run did what the test asked for.
@@ -74,6 +78,45 @@ func putsWithWrongLease(t *testing.T, cluster *etcdtest.Cluster) {
 	}
 }
 
+func takesLongLease(t *testing.T, cluster *etcdtest.Cluster) {
+	cluster.EndFaults()
+	_, _ = cluster.Client().Grant(t.Context(), 3600)
+}
+
+// spinsOnceClosed never blocks after its client has been closed.
+func spinsOnceClosed(ctx context.Context, client *clientv3.Client) {
+	for ctx.Err() == nil {
+		<-client.Watch(ctx, "other")
+	}
+}
+
+// hasRunBefore reports whether an earlier run had the same seed.
+func hasRunBefore(t *testing.T) bool {
+	return os.Mkdir(filepath.Join(os.TempDir(), path.Base(t.Name())), 0o700) != nil
+}
+
+// inRealTime blocks virtual time, and then calls test for seed 0. The other seeds pass.
+func inRealTime(test test) test {
+	return func(t *testing.T, cluster *etcdtest.Cluster) {
+		sleepsUnderMutex()
+		if strings.Contains(t.Name(), "seed=0/") {
+			test(t, cluster)
+		} else {
+			putWithoutFaults(t, cluster)
+		}
+	}
+}
+
+// failsAtFirstError waits for an error, except in a rerun without faults, where there would be none.
+func failsAtFirstError(t *testing.T, cluster *etcdtest.Cluster) {
+	for client := cluster.Client(); !gotest.IsSet("castaway.faults"); time.Sleep(50 * time.Millisecond) {
+		if put(t, client) != nil {
+			reportUnsaved(t, "name")
+			return
+		}
+	}
+}
+
 func inSubtests(test test) test {
 	return func(t *testing.T, cluster *etcdtest.Cluster) {
 		t.Parallel()
@@ -105,9 +148,20 @@ func init() {
 		"subtest-fails": {
 			test: inSubtests(unsaved), options: losses, fails: true, want: []string{"fails:\n.*was not saved", "lost-response: "},
 		},
+		"subtest-is-named": {
+			options: losses, fails: true, want: []string{"was not saved\n +Failed subtests: second_case\n"},
+			test: func(t *testing.T, cluster *etcdtest.Cluster) {
+				t.Run("first case", func(*testing.T) {})
+				t.Run("second case", func(t *testing.T) {
+					if put(t, cluster.Client()) != nil {
+						reportUnsaved(t, "name")
+					}
+				})
+			},
+		},
 		"subtest-panics": {
 			test: inSubtests(savesBoth(func(*testing.T, string) { panic("oh no") })), options: losses, fails: true,
-			want: []string{"fails:\n *panic: oh no"}, unwanted: "FailNow",
+			want: []string{"fails:\n *panic: oh no", `Failed subtests: \d\n`}, unwanted: "FailNow",
 		},
 		"subtest-does-not-recover": {
 			fails: true, want: []string{"fails:\n.*it is stale"}, unwanted: "parent test",
@@ -162,10 +216,8 @@ func init() {
 				cluster.WaitForFaults()
 			},
 		},
-		"long-lease-without-faults": {test: func(t *testing.T, cluster *etcdtest.Cluster) {
-			cluster.EndFaults()
-			_, _ = cluster.Client().Grant(t.Context(), 3600)
-		}},
+		"long-lease-without-faults":     {test: takesLongLease},
+		"long-lease-without-aimed-runs": {test: takesLongLease, options: options{etcdtest.AimedRuns(0)}},
 		"ends-before-the-lease": {
 			options: options{only(faults.LeaseOutage, faults.LostResponse)}, fails: true,
 			want: []string{`no aimed run tested lease-outage.*WaitForFaults`},
@@ -225,8 +277,42 @@ func init() {
 			},
 		},
 		"fixed-bug-of-random-runs": {
-			test: harmless, fails: true, want: []string{`remove the Accept option "see #1"`},
+			test: harmless, fails: true, want: []string{`remove the Accept option "see #1"`}, unwanted: "runs passed",
 			options: options{only(faults.QuorumLoss), etcdtest.Accept("see #1", "not saved", quorumLoss)},
+		},
+		"bug-that-might-be-fixed": {
+			options: options{
+				only(faults.QuorumLoss), etcdtest.AimedRuns(0), etcdtest.Accept("see #1", "not saved", quorumLoss),
+			},
+			test: func(t *testing.T, cluster *etcdtest.Cluster) {
+				if hasRunBefore(t) {
+					sleepsUnderMutex()
+				}
+				harmless(t, cluster)
+			},
+			fails: true, want: []string{`no verdict on the Accept option "see #1"`}, unwanted: "no longer",
+		},
+		"bug-in-real-time": {
+			test: inRealTime(failsAtFirstError), want: []string{`accepted "not saved"`}, slow: true,
+			options: options{
+				only(faults.LostResponse), etcdtest.AimedRuns(0),
+				etcdtest.Accept("see #1", "not saved", etcdtest.Fault{Kind: faults.LostResponse}),
+			},
+		},
+		"other-bug-in-real-time": {
+			test:    inRealTime(func(t *testing.T, _ *etcdtest.Cluster) { reportUnsaved(t, "name") }),
+			options: options{etcdtest.AimedRuns(0), etcdtest.Accept("see #1", "not saved", quorumLoss)},
+			fails:   true, slow: true, want: []string{`remove the Accept option.*\n.*another bug`},
+		},
+		"other-bug-without-faults": {
+			options: options{only(faults.QuorumLoss), etcdtest.Accept("see #1", "not saved", quorumLoss)},
+			fails:   true, want: []string{`remove the Accept option.*\n.*another bug`},
+			test: func(t *testing.T, cluster *etcdtest.Cluster) {
+				harmless(t, cluster)
+				if strings.HasSuffix(t.Name(), "seed=1") {
+					reportUnsaved(t, "name")
+				}
+			},
 		},
 		"fixed-bug-in-a-shard": {
 			test: harmless, flags: []string{"-castaway.shard=0/2"},
@@ -266,15 +352,23 @@ func init() {
 		},
 		"busy-leak": {
 			options: options{only(faults.LostResponse), etcdtest.AimedRuns(1)}, before: pretend, after: checkLeaks,
-			fails: true, slow: true, readsStacks: true, want: []string{"still busy after the test has ended"},
+			fails: true, slow: true, readsStacks: true, want: []string{"unexpected goroutines: one is still busy"},
 			test: func(t *testing.T, cluster *etcdtest.Cluster) {
-				client := cluster.Client()
-				go func() {
-					for {
-						<-client.Watch(context.Background(), "k")
-					}
-				}()
+				go spinsOnceClosed(context.Background(), cluster.Client())
 				harmless(t, cluster)
+			},
+		},
+		"busy-after-a-crash": {
+			options: options{only(faults.ProgramCrash), etcdtest.Only(etcdtest.Fault{Kind: faults.ProgramCrash, At: "write"})},
+			before:  pretend, slow: true, readsStacks: true, want: []string{`ok +put k`},
+			test: func(t *testing.T, cluster *etcdtest.Cluster) {
+				shared := cluster.Client()
+				cluster.Process(func(client *clientv3.Client) {
+					ctx, cancel := context.WithCancel(context.Background())
+					defer cancel() // a crash skips this
+					go spinsOnceClosed(ctx, shared)
+					_ = put(t, client)
+				})
 			},
 		},
 		"no-leak-after-close": {
