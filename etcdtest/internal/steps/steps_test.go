@@ -95,12 +95,12 @@ func TestBriefSteps(t *testing.T) {
 	// Each word is a step from the line that its letters name. Faults begin with *.
 	for _, c := range []struct{ name, steps, want string }{
 		{"few", "a1 *f a2", "a1 *f a2"},
-		{"no fault", series("a", 1, 40), series("a", 29, 40)},
+		{"no fault", series(1, 40), series(29, 40)},
 		{
-			"around a fault", series("a", 1, 20) + "*f " + series("a", 21, 40),
-			series("a", 18, 20) + "*f " + series("a", 21, 23) + series("a", 36, 40),
+			"around a fault", series(1, 20) + "*f " + series(21, 40),
+			series(18, 20) + "*f " + series(21, 23) + series(36, 40),
 		},
-		{"a rare line", series("a", 1, 20) + "b1 " + series("a", 21, 40), "b1 " + series("a", 30, 40)},
+		{"a rare line", series(1, 20) + "b1 " + series(21, 40), "b1 " + series(30, 40)},
 		{
 			"faults among many lines", "*f a b *g c *h d *i e *j f g h i j k l m n o p q r s t",
 			"*f b *g c *h d *i e *j f s t",
@@ -127,9 +127,9 @@ func TestBriefSteps(t *testing.T) {
 	}
 }
 
-func series(line string, first, last int) (text string) {
+func series(first, last int) (text string) {
 	for n := range strings.FieldsSeq(numbers(first, last)) {
-		text += line + n + " "
+		text += "a" + n + " "
 	}
 	return text
 }
