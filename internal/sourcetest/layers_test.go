@@ -70,9 +70,9 @@ var layerImports = map[string][]string{
 	// The checks compare values of many types, and the statistics name actions by their types.
 	"fuzz": {"reflect"},
 	// Clones that share memory may be used in different goroutines. A counter decides only
-	// what is copied. The package text decodes users' files.
+	// what is copied. The package text decodes users' files, and say formats values of named types.
 	"internal": {
-		"sync/atomic", "golang.org/x/text/encoding", "golang.org/x/text/encoding/unicode", "golang.org/x/text/transform",
+		"reflect", "sync/atomic", "golang.org/x/text/encoding", "golang.org/x/text/encoding/unicode", "golang.org/x/text/transform",
 	},
 	// Porcupine searches in its own goroutine, which must yield in wasm. source.ident
 	// allows only runtime.Gosched. The readers of histories look for fields that they haven't used.
