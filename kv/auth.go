@@ -1,8 +1,9 @@
 package kv
 
 import (
-	"fmt"
 	"strings"
+
+	"github.com/castaway-kv/castaway/internal/say"
 )
 
 // AuthAction selects what an AuthRequest does. Each action corresponds to the RPC of the same name in etcd's Auth
@@ -41,7 +42,7 @@ func (a AuthAction) String() string {
 	if int(a) < len(authCommands) {
 		return authCommands[a]
 	}
-	return fmt.Sprintf("AuthAction(%d)", uint8(a))
+	return say.Sprintf("AuthAction(%d)", uint8(a))
 }
 
 // isRead reports whether the action changes nothing.
@@ -136,9 +137,9 @@ func (r AuthResponse) String() string {
 	switch {
 	case r.AuthRevision > 0:
 		// Only the response to AuthStatus has an auth revision, which is at least 1.
-		return fmt.Sprintf("enabled: %t, auth revision %d", r.Enabled, r.AuthRevision)
+		return say.Sprintf("enabled: %t, auth revision %d", r.Enabled, r.AuthRevision)
 	case len(r.Names) > 0:
-		return fmt.Sprintf("%q", r.Names)
+		return say.List("%q", r.Names)
 	case len(r.Permissions) > 0:
 		return join(r.Permissions, ", ")
 	}

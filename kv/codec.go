@@ -3,9 +3,9 @@ package kv
 import (
 	"encoding/binary"
 	"errors"
-	"fmt"
 	"math"
 
+	"github.com/castaway-kv/castaway/internal/say"
 	"github.com/castaway-kv/castaway/internal/wire"
 )
 
@@ -160,7 +160,7 @@ func AppendRequest(dst []byte, r Request) []byte {
 	case AuthRequest:
 		dst = appendAuth(append(dst, kindAuth), r)
 	default:
-		panic(fmt.Sprintf("kv: unknown request %T", r))
+		panic(say.Sprintf("kv: unknown request %T", r))
 	}
 	return append(dst, 0) // the end of the fields
 }

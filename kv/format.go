@@ -1,11 +1,11 @@
 package kv
 
 import (
-	"fmt"
 	"strconv"
 	"strings"
 	"unicode"
 
+	"github.com/castaway-kv/castaway/internal/say"
 	"github.com/castaway-kv/castaway/internal/syntax"
 )
 
@@ -31,7 +31,7 @@ func formatOption[T ~int64 | ~uint64 | ~uint8](name string, value T) string {
 	if value == 0 {
 		return ""
 	}
-	return fmt.Sprintf(" --%s=%v", name, value)
+	return say.Sprintf(" --%s=%v", name, value)
 }
 
 // formatFlag returns " --name", or "" if the flag is not set.
@@ -76,12 +76,12 @@ func (r DeleteRangeRequest) String() string {
 }
 
 // String returns the request as an etcdctl command, such as `compaction 7`.
-func (r CompactRequest) String() string { return fmt.Sprintf("compaction %d", r.Revision) }
+func (r CompactRequest) String() string { return say.Sprintf("compaction %d", r.Revision) }
 
 // String returns the request as an etcdctl command, such as `lease grant 60`, followed by
 // the ID, which etcdctl leaves to the server.
 func (r LeaseGrantRequest) String() string {
-	return fmt.Sprintf("lease grant %d", r.TTL) + formatOption("id", r.ID)
+	return say.Sprintf("lease grant %d", r.TTL) + formatOption("id", r.ID)
 }
 
 // String returns the request as an etcdctl command, such as `lease revoke 1f`.
@@ -103,9 +103,9 @@ func (LeaseListRequest) String() string { return "lease list" }
 
 // String returns the request in the style of etcdctl, such as `alarm list` or `alarm disarm NOSPACE --member=2`.
 func (r AlarmRequest) String() string {
-	text := fmt.Sprintf("alarm %v", r.Action)
+	text := say.Sprintf("alarm %v", r.Action)
 	if r.Alarm != NoAlarm {
-		text += fmt.Sprintf(" %v", r.Alarm)
+		text += say.Sprintf(" %v", r.Alarm)
 	}
 	return text + formatOption("member", r.Member)
 }
@@ -142,7 +142,7 @@ func formatBranch(ops []Request) string {
 
 	text := make([]string, len(ops))
 	for i, op := range ops {
-		text[i] = fmt.Sprint(op)
+		text[i] = say.Sprintf("%v", op)
 		if _, nested := op.(TxnRequest); nested {
 			text[i] = "(" + text[i] + ")"
 		}
@@ -174,7 +174,7 @@ func (c Compare) String() string {
 	if c.Target == TargetValue {
 		operand = strconv.Quote(operand)
 	}
-	return fmt.Sprintf("%v(%v)%v%s", c.Target, c.Span(), c.Operator, operand)
+	return say.Sprintf("%v(%v)%v%s", c.Target, c.Span(), c.Operator, operand)
 }
 
 // operand returns the right-hand side of the comparison, without quotes.
@@ -199,11 +199,11 @@ func (o Operator) String() string {
 	return formatEnum(uint8(o), []string{"=", ">", "<", "!="}, "operator")
 }
 
-// join formats each item with fmt.Sprint, and joins the results with separator.
+// join formats each item with %v, and joins the results with separator.
 func join[T any](items []T, separator string) string {
 	text := make([]string, len(items))
 	for i, item := range items {
-		text[i] = fmt.Sprint(item)
+		text[i] = say.Sprintf("%v", item)
 	}
 	return strings.Join(text, separator)
 }

@@ -1,8 +1,9 @@
 package kv
 
 import (
-	"fmt"
 	"strings"
+
+	"github.com/castaway-kv/castaway/internal/say"
 )
 
 // String returns the pair as `key=value`.
@@ -14,12 +15,12 @@ func (r RangeResponse) String() string {
 		return "(none)"
 	}
 	if len(r.KVs) == 0 {
-		return fmt.Sprintf("(0 of %d)", r.Count)
+		return say.Sprintf("(0 of %d)", r.Count)
 	}
 
 	text := join(r.KVs, " ")
 	if r.More {
-		text += fmt.Sprintf(" (%d of %d)", len(r.KVs), r.Count)
+		text += say.Sprintf(" (%d of %d)", len(r.KVs), r.Count)
 	}
 	return text
 }
@@ -34,7 +35,7 @@ func (r PutResponse) String() string {
 
 // String returns the number of deleted keys, and the deleted pairs if they were requested.
 func (r DeleteRangeResponse) String() string {
-	text := fmt.Sprintf("deleted %d", r.Deleted)
+	text := say.Sprintf("deleted %d", r.Deleted)
 	if len(r.PrevKVs) > 0 {
 		text += ": " + join(r.PrevKVs, " ")
 	}
@@ -46,7 +47,7 @@ func (CompactResponse) String() string { return "compacted" }
 
 // String returns text such as `lease 1f granted with TTL(60s)`.
 func (r LeaseGrantResponse) String() string {
-	return fmt.Sprintf("lease %v granted with TTL(%ds)", r.ID, r.TTL)
+	return say.Sprintf("lease %v granted with TTL(%ds)", r.ID, r.TTL)
 }
 
 // String returns `revoked`.
@@ -55,19 +56,19 @@ func (LeaseRevokeResponse) String() string { return "revoked" }
 // String returns text such as `lease 1f keepalived with TTL(60)`.
 func (r LeaseKeepAliveResponse) String() string {
 	if r.TTL <= 0 {
-		return fmt.Sprintf("lease %v expired or revoked", r.ID)
+		return say.Sprintf("lease %v expired or revoked", r.ID)
 	}
-	return fmt.Sprintf("lease %v keepalived with TTL(%d)", r.ID, r.TTL)
+	return say.Sprintf("lease %v keepalived with TTL(%d)", r.ID, r.TTL)
 }
 
 // String returns text such as `lease 1f granted with TTL(60s), remaining(55s)`, with the
 // attached keys if there are any.
 func (r LeaseTimeToLiveResponse) String() string {
 	if !r.Exists() {
-		return fmt.Sprintf("lease %v already expired", r.ID)
+		return say.Sprintf("lease %v already expired", r.ID)
 	}
 
-	text := fmt.Sprintf("lease %v granted with TTL(%ds), remaining(%ds)", r.ID, r.Granted, r.TTL)
+	text := say.Sprintf("lease %v granted with TTL(%ds), remaining(%ds)", r.ID, r.Granted, r.TTL)
 	if len(r.Keys) > 0 {
 		keys := make([]string, len(r.Keys))
 		for i, key := range r.Keys {
@@ -80,7 +81,7 @@ func (r LeaseTimeToLiveResponse) String() string {
 
 // String lists the leases, such as `found 2 leases: 1f 2a`.
 func (r LeaseListResponse) String() string {
-	text := fmt.Sprintf("found %d leases", len(r.Leases))
+	text := say.Sprintf("found %d leases", len(r.Leases))
 	if len(r.Leases) > 0 {
 		text += ": " + join(r.Leases, " ")
 	}
@@ -96,7 +97,7 @@ func (r AlarmResponse) String() string {
 }
 
 // String returns the member's ID and the alarm, such as `2:NOSPACE`.
-func (a MemberAlarm) String() string { return fmt.Sprintf("%d:%v", a.Member, a.Alarm) }
+func (a MemberAlarm) String() string { return say.Sprintf("%d:%v", a.Member, a.Alarm) }
 
 // String returns `SUCCESS` or `FAILURE` like etcdctl, with the responses of the branch that ran.
 func (r TxnResponse) String() string {

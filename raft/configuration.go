@@ -3,9 +3,9 @@ package raft
 import (
 	"encoding/binary"
 	"errors"
-	"fmt"
 	"slices"
 
+	"github.com/castaway-kv/castaway/internal/say"
 	"github.com/castaway-kv/castaway/internal/wire"
 )
 
@@ -57,12 +57,12 @@ func (c Configuration) Equal(d Configuration) bool {
 }
 
 func (c Configuration) String() string {
-	text := fmt.Sprintf("voters %v", c.Voters)
+	text := "voters " + say.List("%v", c.Voters)
 	labels := [...]string{"and", "learners", "promoting", "demoting", "removing"}
 	lists := c.lists()
 	for i, list := range lists[1:] {
 		if len(*list) > 0 {
-			text += fmt.Sprintf(" %s %v", labels[i], *list)
+			text += " " + labels[i] + " " + say.List("%v", *list)
 		}
 	}
 	return text
@@ -74,7 +74,7 @@ func (c Configuration) Validate() error {
 		for i, id := range *list {
 			outOfOrder := i > 0 && id <= (*list)[i-1]
 			if id == 0 || outOfOrder {
-				return fmt.Errorf("raft: %v: expected different IDs above 0 in ascending order", *list)
+				return say.Errorf("raft: %v: expected different IDs above 0 in ascending order", say.List("%v", *list))
 			}
 		}
 	}
@@ -83,26 +83,26 @@ func (c Configuration) Validate() error {
 	case len(c.Voters) == 0:
 		return errors.New("raft: a configuration needs a voter")
 	case slices.ContainsFunc(c.Learners, c.IsVoter):
-		return fmt.Errorf("raft: a member can't be voter and learner at once: %v", c)
+		return say.Errorf("raft: a member can't be voter and learner at once: %v", c)
 	}
 
 	for _, id := range c.Promoting {
 		if !containsID(c.Learners, id) {
-			return fmt.Errorf("raft: member %d can't be promoted: it is not a learner", id)
+			return say.Errorf("raft: member %d can't be promoted: it is not a learner", id)
 		}
 	}
 	for _, id := range c.Demoting {
 		if !containsID(c.Outgoing, id) || containsID(c.Voters, id) {
-			return fmt.Errorf("raft: member %d can't be demoted: it is not an outgoing voter", id)
+			return say.Errorf("raft: member %d can't be demoted: it is not an outgoing voter", id)
 		}
 	}
 
 	if len(c.Removing) > 0 && (c.Joint() || len(c.Promoting) == 0) {
-		return fmt.Errorf("raft: removing %v must wait for a learner to be promoted: %v", c.Removing, c)
+		return say.Errorf("raft: removing %v must wait for a learner to be promoted: %v", say.List("%v", c.Removing), c)
 	}
 	for _, id := range c.Removing {
 		if !containsID(c.Voters, id) {
-			return fmt.Errorf("raft: member %d can't be removed: it is not a voter", id)
+			return say.Errorf("raft: member %d can't be removed: it is not a voter", id)
 		}
 	}
 	return nil

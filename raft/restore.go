@@ -1,6 +1,6 @@
 package raft
 
-import "fmt"
+import "github.com/castaway-kv/castaway/internal/say"
 
 // Restore starts a member from the records on its disk: the last Base, and all records after it, oldest first. A new
 // member needs a Base with the initial configuration. The incarnation must be higher than at every earlier start.
@@ -17,7 +17,7 @@ func Restore(config Config, base Base, tail []Record, incarnation Incarnation) (
 	}
 	last := base.Snapshot.Last
 	if last.Term > base.Term || base.Term > maxTerm || last.Index > maxIndex {
-		return nil, fmt.Errorf("raft: the base of term %d has an impossible snapshot position %v: "+
+		return nil, say.Errorf("raft: the base of term %d has an impossible snapshot position %v: "+
 			"it is damaged or not a Base", base.Term, last)
 	}
 
@@ -32,11 +32,11 @@ func Restore(config Config, base Base, tail []Record, incarnation Incarnation) (
 	n.log.reset(last)
 
 	if err := n.replayAppend(base.Entries); err != nil {
-		return nil, fmt.Errorf("raft: the base: %w", err)
+		return nil, say.Errorf("raft: the base: %w", err)
 	}
 	for i, r := range tail {
 		if err := n.replay(r); err != nil {
-			return nil, fmt.Errorf("raft: record %d after the base: %w", i+1, err)
+			return nil, say.Errorf("raft: record %d after the base: %w", i+1, err)
 		}
 	}
 
@@ -50,7 +50,7 @@ func (n *Node) replay(r Record) error {
 	switch r := r.(type) {
 	case TermVote:
 		if r.Term < n.term || r.Term > maxTerm {
-			return fmt.Errorf("term %d after term %d", r.Term, n.term)
+			return say.Errorf("term %d after term %d", r.Term, n.term)
 		}
 		n.term = r.Term
 		n.vote = r.Vote
@@ -58,7 +58,7 @@ func (n *Node) replay(r Record) error {
 		return n.replayAppend(r.Entries)
 	case Truncate:
 		if !n.log.contains(r.Last) {
-			return fmt.Errorf("truncation to %v, which the log up to %v does not hold", r.Last, n.log.last)
+			return say.Errorf("truncation to %v, which the log up to %v does not hold", r.Last, n.log.last)
 		}
 		n.log.truncate(r.Last.Index)
 		n.truncateConfigurations(r.Last.Index)
@@ -68,7 +68,7 @@ func (n *Node) replay(r Record) error {
 			n.lost = r.Last
 		}
 	default:
-		return fmt.Errorf("unexpected %T", r)
+		return say.Errorf("unexpected %T", r)
 	}
 	return nil
 }
@@ -78,10 +78,10 @@ func (n *Node) replayAppend(entries []Entry) error {
 	for i := range entries {
 		e := &entries[i]
 		if !e.canFollow(n.log.last, n.term) {
-			return fmt.Errorf("entry %v after %v in term %d", e.Position(), n.log.last, n.term)
+			return say.Errorf("entry %v after %v in term %d", e.Position(), n.log.last, n.term)
 		}
 		if err := e.validate(); err != nil {
-			return fmt.Errorf("entry %v: %w", e.Position(), err)
+			return say.Errorf("entry %v: %w", e.Position(), err)
 		}
 		n.log.add(*e)
 	}

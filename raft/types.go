@@ -3,11 +3,11 @@ package raft
 import (
 	"encoding/binary"
 	"errors"
-	"fmt"
 	"math"
 	"time"
 
 	"github.com/castaway-kv/castaway/internal/mix"
+	"github.com/castaway-kv/castaway/internal/say"
 	"github.com/castaway-kv/castaway/internal/wire"
 )
 
@@ -33,7 +33,7 @@ type Position struct {
 	Index Index
 }
 
-func (p Position) String() string { return fmt.Sprintf("%d@%d", p.Index, p.Term) }
+func (p Position) String() string { return say.Sprintf("%d@%d", p.Index, p.Term) }
 
 // RequestID identifies a proposal or a read by the member that received it from a client, the incarnation of that
 // member, and a sequence number. A member never uses a sequence number twice in one incarnation.

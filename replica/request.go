@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"encoding/binary"
 	"errors"
-	"fmt"
 	"slices"
 	"time"
 
+	"github.com/castaway-kv/castaway/internal/say"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/auth"
 	"github.com/castaway-kv/castaway/kv/machine"
@@ -31,7 +31,7 @@ type NotLeaderError struct {
 }
 
 func (e *NotLeaderError) Error() string {
-	return fmt.Sprintf("etcdserver: not leader; ask member %d", e.Leader)
+	return say.Sprintf("etcdserver: not leader; ask member %d", e.Leader)
 }
 
 // notLeader returns a NotLeaderError, or kv.ErrNoLeader if the leader is unknown.
@@ -176,7 +176,7 @@ const maxEntryBufferBytes = 2 << 20
 func DecodeEntry(data string) (in Request, err error) {
 	ticket, n := binary.Uvarint([]byte(data[:min(len(data), binary.MaxVarintLen64)]))
 	if n <= 0 {
-		return in, fmt.Errorf("replica: a command of %d bytes has no ticket", len(data))
+		return in, say.Errorf("replica: a command of %d bytes has no ticket", len(data))
 	}
 
 	in.Caller, in.Request, err = auth.DecodeRequest(data[n:])
@@ -363,7 +363,7 @@ func refusalError(x raft.Refusal) error {
 	case raft.BadChange:
 		return kv.ErrMemberNotLearner // the requested configuration is already in force
 	}
-	panic(fmt.Sprintf("replica: unknown reason %d", x.Reason))
+	panic(say.Sprintf("replica: unknown reason %d", x.Reason))
 }
 
 // reply queues x, the outcome of a client request, for the caller of Step to deliver.

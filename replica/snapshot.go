@@ -2,11 +2,11 @@ package replica
 
 import (
 	"errors"
-	"fmt"
 	"hash/crc64"
 	"io"
 	"time"
 
+	"github.com/castaway-kv/castaway/internal/say"
 	"github.com/castaway-kv/castaway/kv/machine"
 	"github.com/castaway-kv/castaway/kv/mvcc"
 	"github.com/castaway-kv/castaway/raft"
@@ -140,7 +140,7 @@ func LoadSnapshot(config machine.Config, s raft.Snapshot, file io.Reader) (*mach
 	}
 
 	if err != nil {
-		return nil, fmt.Errorf("replica: %w", err)
+		return nil, say.Errorf("replica: %w", err)
 	}
 	if sum.size != s.Size || sum.crc != s.Checksum {
 		return nil, ErrChecksum

@@ -3,11 +3,12 @@ package blocks
 import (
 	"encoding/binary"
 	"errors"
-	"fmt"
 	"hash/crc32"
 	"io"
 	"slices"
 	"strings"
+
+	"github.com/castaway-kv/castaway/internal/say"
 )
 
 // Reader reads and verifies a stream of checksummed blocks from a Writer. Errors are sticky: after the first, every
@@ -43,9 +44,9 @@ func NewReader(src io.Reader, formatName string, versions ...byte) *Reader {
 	r.Version = magic[len(magic)-1]
 	switch name := magic[:len(magic)-1]; {
 	case string(name) != formatName+"\n":
-		r.Fail("begins with %q: this is not a %s", name, formatName)
+		r.Fail("begins with %q: this is not a %s", string(name), formatName)
 	case !slices.Contains(versions, r.Version) && r.err == nil:
-		r.err = fmt.Errorf("%s has format version %d instead of %d, so %w",
+		r.err = say.Errorf("%s has format version %d instead of %d, so %w",
 			formatName, r.Version, versions[len(versions)-1], ErrUnknownVersion)
 	}
 	r.crc = crc32.Checksum(magic, castagnoli)
@@ -58,8 +59,8 @@ func (r *Reader) Err() error { return r.err }
 // Fail stops the reader with an error that wraps ErrDamaged and names the current offset.
 func (r *Reader) Fail(format string, args ...any) {
 	if r.err == nil {
-		why := fmt.Sprintf(format, args...)
-		r.err = fmt.Errorf("%s is %w: block %d, byte %d: %s",
+		why := say.Sprintf(format, args...)
+		r.err = say.Errorf("%s is %w: block %d, byte %d: %s",
 			r.kind, ErrDamaged, r.blockNumber, r.offset-int64(len(r.block)), why)
 	}
 }
@@ -203,6 +204,6 @@ func (r *Reader) read(b []byte) {
 		r.block = nil
 		r.Fail("the stream ends here")
 	case err != nil:
-		r.err = fmt.Errorf("%s: block %d, byte %d: %w", r.kind, r.blockNumber, r.offset, err)
+		r.err = say.Errorf("%s: block %d, byte %d: %w", r.kind, r.blockNumber, r.offset, err)
 	}
 }

@@ -4,8 +4,9 @@ package wire
 
 import (
 	"encoding/binary"
-	"fmt"
 	"strings"
+
+	"github.com/castaway-kv/castaway/internal/say"
 )
 
 // Reader reads values from bytes. After the first error every read returns the zero value, so
@@ -46,7 +47,7 @@ func (r *Reader) Remaining() int { return r.size() - r.offset }
 // Fail records an error at the current offset, unless there is one already.
 func (r *Reader) Fail(format string, args ...any) {
 	if r.err == nil {
-		r.err = fmt.Errorf("%w: byte %d of %d: %s", r.malformed, r.offset, r.size(), fmt.Sprintf(format, args...))
+		r.err = say.Errorf("%w: byte %d of %d: %s", r.malformed, r.offset, r.size(), say.Sprintf(format, args...))
 	}
 }
 

@@ -3,11 +3,11 @@ package auth
 import (
 	"cmp"
 	"errors"
-	"fmt"
 	"math"
 	"slices"
 	"strings"
 
+	"github.com/castaway-kv/castaway/internal/say"
 	"github.com/castaway-kv/castaway/kv"
 )
 
@@ -46,7 +46,7 @@ func sortByName[T named](kind string, list []T) error {
 	for i, x := range list {
 		isRepeated := i > 0 && x.name() == list[i-1].name()
 		if x.name() == "" || isRepeated {
-			return fmt.Errorf("the name %.40q of a %s is empty or not unique", x.name(), kind)
+			return say.Errorf("the name %.40q of a %s is empty or not unique", x.name(), kind)
 		}
 	}
 	return nil

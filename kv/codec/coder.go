@@ -21,7 +21,8 @@ package codec
 import (
 	"encoding/binary"
 	"errors"
-	"fmt"
+
+	"github.com/castaway-kv/castaway/internal/say"
 )
 
 // ErrMalformed is returned when a decoder's input is not what an encoder has produced.
@@ -58,7 +59,7 @@ func (c *Coder) End() error {
 // fail records that the input is malformed, unless there is an error already.
 func (c *Coder) fail(problem string) {
 	if c.err == nil {
-		c.err = fmt.Errorf("%w: %s", ErrMalformed, problem)
+		c.err = say.Errorf("%w: %s", ErrMalformed, problem)
 	}
 	c.input = ""
 }

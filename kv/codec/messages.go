@@ -3,8 +3,8 @@ package codec
 import (
 	"bytes"
 	"encoding/binary"
-	"fmt"
 
+	"github.com/castaway-kv/castaway/internal/say"
 	"github.com/castaway-kv/castaway/kv"
 )
 
@@ -204,7 +204,7 @@ func (c *Coder) administrativeResponse(p *kv.Response) {
 		}
 		c.store(p, r)
 	default:
-		panic(fmt.Sprintf("codec: unknown response %T", r))
+		panic(say.Sprintf("codec: unknown response %T", r))
 	}
 }
 

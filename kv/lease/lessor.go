@@ -2,13 +2,13 @@ package lease
 
 import (
 	"cmp"
-	"fmt"
 	"iter"
 	"slices"
 	"time"
 
 	"github.com/castaway-kv/castaway/internal/cow"
 	"github.com/castaway-kv/castaway/internal/mix"
+	"github.com/castaway-kv/castaway/internal/say"
 	"github.com/castaway-kv/castaway/kv"
 )
 
@@ -198,7 +198,7 @@ func (l *Lessor) Attach(key string, id kv.LeaseID) {
 	}
 	if id != 0 {
 		if !l.Granted(id) {
-			panic(fmt.Sprintf("lease: %q is attached to lease %v, which does not exist", key, id))
+			panic(say.Sprintf("lease: %q is attached to lease %v, which does not exist", key, id))
 		}
 		l.leaseOf.Set(key, id)
 		l.attached.Set(attachment{id, key}, struct{}{})

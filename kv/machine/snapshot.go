@@ -1,13 +1,13 @@
 package machine
 
 import (
-	"fmt"
 	"io"
 	"iter"
 	"math"
 	"slices"
 
 	"github.com/castaway-kv/castaway/internal/blocks"
+	"github.com/castaway-kv/castaway/internal/say"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/auth"
 	"github.com/castaway-kv/castaway/kv/lease"
@@ -86,7 +86,7 @@ func (m *Machine) Restore(r io.Reader) error {
 		return err
 	}
 	if err := n.attachStore(store); err != nil {
-		return fmt.Errorf("snapshot: %w: %w", mvcc.ErrDamaged, err)
+		return say.Errorf("snapshot: %w: %w", mvcc.ErrDamaged, err)
 	}
 
 	m.Adopt(n)
@@ -108,7 +108,7 @@ func LoadExport(config Config, file io.Reader) (*Machine, error) {
 		return nil, err
 	}
 	if extra > 0 {
-		return nil, fmt.Errorf("snapshot: %w: more data follows its end", mvcc.ErrDamaged)
+		return nil, say.Errorf("snapshot: %w: more data follows its end", mvcc.ErrDamaged)
 	}
 	return m, nil
 }
@@ -123,7 +123,7 @@ func Assemble(
 	for id, ttl := range leases {
 		// The time 0 is not used: a new machine does not lead, and so sets no expiry timers.
 		if _, err := m.leases.Grant(0, id, ttl); err != nil {
-			return nil, fmt.Errorf("the lease %v of %d seconds: %w", id, ttl, err)
+			return nil, say.Errorf("the lease %v of %d seconds: %w", id, ttl, err)
 		}
 	}
 
@@ -158,7 +158,7 @@ func (m *Machine) attachStore(store *mvcc.Store) error {
 			continue
 		}
 		if !m.leases.Granted(pair.Lease) {
-			return fmt.Errorf("the key %q has the lease %v, which does not exist", pair.Key, pair.Lease)
+			return say.Errorf("the key %q has the lease %v, which does not exist", pair.Key, pair.Lease)
 		}
 		m.leases.Attach(pair.Key, pair.Lease)
 	}

@@ -2,11 +2,11 @@ package mvcc
 
 import (
 	"cmp"
-	"fmt"
 	"iter"
 	"math"
 	"slices"
 
+	"github.com/castaway-kv/castaway/internal/say"
 	"github.com/castaway-kv/castaway/kv"
 )
 
@@ -62,7 +62,7 @@ func byRevision(a, b *version) int {
 // revision. Rebuild returns the first error that history yields, or one that names the first impossible change.
 func Rebuild(history iter.Seq2[Change, error], compacted kv.Revision) (*Store, error) {
 	if compacted < neverCompacted || compacted > math.MaxInt64/2 {
-		return nil, fmt.Errorf("a compaction at revision %d", compacted)
+		return nil, say.Errorf("a compaction at revision %d", compacted)
 	}
 
 	s := New()
@@ -83,7 +83,7 @@ func Rebuild(history iter.Seq2[Change, error], compacted kv.Revision) (*Store, e
 			v.lease = c.Lease
 		}
 		if why := describeInconsistency(v, last, compacted); why != "" {
-			return nil, fmt.Errorf("the change of the key %q at revision %d: %s", v.key, v.mod, why)
+			return nil, say.Errorf("the change of the key %q at revision %d: %s", v.key, v.mod, why)
 		}
 
 		s.add(p, v)
@@ -114,7 +114,7 @@ func describeInconsistency(v, prev *version, compactedRev kv.Revision) string {
 	case v.sub < 0 || v.sub > maxSubRevision || byRevision(prev, v) >= 0:
 		return "it is out of order"
 	case v.number != 0 && !v.plausible():
-		return fmt.Sprintf("it has version %d and create revision %d", v.number, v.create)
+		return say.Sprintf("it has version %d and create revision %d", v.number, v.create)
 	case v.mod <= compactedRev:
 		return "" // its predecessors may have been compacted
 	case v.mod > max(prev.mod, compactedRev)+1,
@@ -126,7 +126,7 @@ func describeInconsistency(v, prev *version, compactedRev kv.Revision) string {
 	case v.live() && v.older.live() && v.older.mod == v.mod:
 		return "it is a second put"
 	case v.live() && (v.create != create || v.number != number):
-		return fmt.Sprintf("it has version %d and create revision %d, expected %d and %d",
+		return say.Sprintf("it has version %d and create revision %d, expected %d and %d",
 			v.number, v.create, number, create)
 	}
 	return ""

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/castaway-kv/castaway/internal/blocks"
+	"github.com/castaway-kv/castaway/internal/say"
 	"github.com/castaway-kv/castaway/kv"
 )
 
@@ -293,7 +294,7 @@ func (l *loader) expectTag(tag uint64, allowedTags []uint64) uint64 {
 	if tag == tagEnd || slices.Contains(allowedTags, tag) {
 		return tag
 	}
-	l.Fail("the tag %d, expected %d or one of %d", tag, tagEnd, allowedTags)
+	l.Fail("the tag %d, expected %d or one of %s", tag, tagEnd, say.List("%d", allowedTags))
 	return tagEnd
 }
 

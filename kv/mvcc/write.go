@@ -1,9 +1,9 @@
 package mvcc
 
 import (
-	"fmt"
 	"slices"
 
+	"github.com/castaway-kv/castaway/internal/say"
 	"github.com/castaway-kv/castaway/kv"
 )
 
@@ -123,7 +123,7 @@ func (w *writer) txn(r kv.TxnRequest, compareResults []bool) (kv.TxnResponse, []
 		case kv.TxnRequest:
 			result, compareResults = w.txn(op, compareResults)
 		default:
-			panic(fmt.Sprintf("mvcc: unknown operation %T", op))
+			panic(say.Sprintf("mvcc: unknown operation %T", op))
 		}
 		response.Responses = append(response.Responses, result)
 	}

@@ -1,9 +1,9 @@
 package watch
 
 import (
-	"fmt"
 	"math"
 
+	"github.com/castaway-kv/castaway/internal/say"
 	"github.com/castaway-kv/castaway/kv"
 )
 
@@ -92,7 +92,7 @@ func (h *Hub) readHistory(last kv.Revision) {
 	c := &h.scan
 	history, err := h.history.Events(max(c.position, h.history.Compacted()))
 	if err != nil {
-		panic(fmt.Sprintf("watch: the events from revision %d on: %v", c.position, err))
+		panic(say.Sprintf("watch: the events from revision %d on: %v", c.position, err))
 	}
 	h.budget.spend(1)
 

@@ -1,8 +1,7 @@
 package watch
 
 import (
-	"fmt"
-
+	"github.com/castaway-kv/castaway/internal/say"
 	"github.com/castaway-kv/castaway/kv"
 )
 
@@ -47,7 +46,7 @@ const minServed = 16
 func (h *Hub) Notify(events []kv.Event) {
 	revision := events[0].KV.ModRevision
 	if revision != h.revision+1 {
-		panic(fmt.Sprintf("watch: notified of revision %d after %d", revision, h.revision))
+		panic(say.Sprintf("watch: notified of revision %d after %d", revision, h.revision))
 	}
 	h.revision = revision
 

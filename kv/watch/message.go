@@ -3,9 +3,9 @@ package watch
 import (
 	"cmp"
 	"errors"
-	"fmt"
 	"strings"
 
+	"github.com/castaway-kv/castaway/internal/say"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/auth"
 )
@@ -83,7 +83,7 @@ func (r Response) String() string {
 	var parts []string
 	add := func(when bool, format string, args ...any) {
 		if when {
-			parts = append(parts, fmt.Sprintf(format, args...))
+			parts = append(parts, say.Sprintf(format, args...))
 		}
 	}
 
@@ -96,17 +96,17 @@ func (r Response) String() string {
 		add(true, "%s", formatEvent(e))
 	}
 	add(r.Fragment, "...")
-	return fmt.Sprintf("%d @%d %s", r.ID, r.Revision, strings.Join(parts, ", "))
+	return say.Sprintf("%d @%d %s", r.ID, r.Revision, strings.Join(parts, ", "))
 }
 
 // formatEvent formats e with its revision and any previous value, such as "7 put a=2 (was a=1)".
 func formatEvent(e kv.Event) string {
-	text := fmt.Sprintf("%d put %v", e.KV.ModRevision, e.KV)
+	text := say.Sprintf("%d put %v", e.KV.ModRevision, e.KV)
 	if e.Kind == kv.EventDelete {
-		text = fmt.Sprintf("%d delete %s", e.KV.ModRevision, e.KV.Key)
+		text = say.Sprintf("%d delete %s", e.KV.ModRevision, e.KV.Key)
 	}
 	if e.Prev != nil {
-		text += fmt.Sprintf(" (was %v)", *e.Prev)
+		text += say.Sprintf(" (was %v)", *e.Prev)
 	}
 	return text
 }

@@ -2,9 +2,9 @@ package wal
 
 import (
 	"errors"
-	"fmt"
 
 	"github.com/castaway-kv/castaway/internal/blocks"
+	"github.com/castaway-kv/castaway/internal/say"
 )
 
 // NoBaseError means that the WAL still has records, but not the checkpoint (raft.Base) that they build on. The
@@ -17,7 +17,7 @@ type NoBaseError struct {
 }
 
 func (e *NoBaseError) Error() string {
-	return fmt.Sprintf("wal: %d records are left, the first is record %d at byte %d of segment %d, "+
+	return say.Sprintf("wal: %d records are left, the first is record %d at byte %d of segment %d, "+
 		"but no Base that they build on: the disk has lost this member's votes and log; "+
 		"remove the member from the cluster and add it under a new id with an empty disk",
 		e.Records, e.First, e.Offset, e.Segment)
@@ -30,7 +30,7 @@ type VersionError struct {
 }
 
 func (e *VersionError) Error() string {
-	return fmt.Sprintf("the log has format version %d instead of %d, so %v", e.Version, Version, e.Unwrap())
+	return say.Sprintf("the log has format version %d instead of %d, so %v", e.Version, Version, e.Unwrap())
 }
 
 // Unwrap returns the error that all unknown formats share, which package server exports as ErrUnknownVersion.
@@ -46,7 +46,7 @@ type ContradictionError struct {
 }
 
 func (e *ContradictionError) Error() string {
-	return fmt.Sprintf("wal: record %d at byte %d of segment %d is intact, but %v: "+
+	return say.Sprintf("wal: record %d at byte %d of segment %d is intact, but %v: "+
 		"keep a copy of the directory for a bug report, and replace the member under a new id",
 		e.Number, e.Offset, e.Segment, e.Reason)
 }

@@ -1,8 +1,7 @@
 package wal
 
 import (
-	"fmt"
-
+	"github.com/castaway-kv/castaway/internal/say"
 	"github.com/castaway-kv/castaway/raft"
 )
 
@@ -200,7 +199,7 @@ func (c *chain) add(r *record) error {
 		s.lost = r.lost
 		c.appendTail(raft.Loss{Last: r.lost})
 	default:
-		return fmt.Errorf("its kind %d is unknown", r.kind)
+		return say.Errorf("its kind %d is unknown", r.kind)
 	}
 
 	switch {
@@ -291,7 +290,7 @@ func (r *Recovery) setEnd(segments []Segment, logEnd LogEnd, missingNumber uint6
 	}
 
 	if r.Torn && !rules.MayTruncateTail() { // only with an injected bug
-		return fmt.Errorf("wal: record %d at byte %d of segment %d is torn", missingNumber, logEnd.Size, logEnd.Segment)
+		return say.Errorf("wal: record %d at byte %d of segment %d is torn", missingNumber, logEnd.Size, logEnd.Segment)
 	}
 	return nil
 }

@@ -1,8 +1,7 @@
 package wal
 
 import (
-	"fmt"
-
+	"github.com/castaway-kv/castaway/internal/say"
 	"github.com/castaway-kv/castaway/raft"
 )
 
@@ -56,7 +55,7 @@ func (w *Writer) AppendStart(incarnation raft.Incarnation) Encoded {
 // Append encodes r as the next WAL record. It panics if the log has no checkpoint (raft.Base) and r is not one.
 func (w *Writer) Append(r raft.Record) Encoded {
 	if _, isBase := r.(raft.Base); !w.hasBase && !isBase {
-		panic(fmt.Sprintf("wal: a %T with no Base before it", r))
+		panic(say.Sprintf("wal: a %T with no Base before it", r))
 	}
 
 	// The header repeats w.state, so TermVote, Truncate and Loss need no payload.
@@ -81,7 +80,7 @@ func (w *Writer) Append(r raft.Record) Encoded {
 		w.state.lost = r.Last
 		return w.finish(kindLoss, w.begin(kindLoss, 0))
 	}
-	panic(fmt.Sprintf("wal: unknown record %T", r))
+	panic(say.Sprintf("wal: unknown record %T", r))
 }
 
 // begin assigns the next record number, and returns that record's encoded header with capacity for payloadSize more
