@@ -1,14 +1,10 @@
 package files
 
-import (
-	"os"
-	"path/filepath"
-	"runtime"
-)
+import "path/filepath"
 
 // The ballast is disk space for the next start, which must write to the log even if the disk has filled up. Linux
 // reserves it for emptyBallast, which stays empty so that copies of the directory are small. Node can only write it,
-// and a file of zeros needs a name that can't be the user's.
+// and a file of zeros needs a name that can't be the user's. A browser's host has a reserve of its own.
 const (
 	emptyBallast   = "ballast"
 	writtenBallast = ownPrefix + "ballast"
@@ -21,26 +17,37 @@ const (
 	minFreeBesideBallast = 12 << 20
 )
 
+// Free returns how many bytes can still be written to the directory, or math.MaxInt64 if that is unknown.
+func (d *Dir) Free() int64 { return d.disk.Free(d.path) }
+
 // releaseBallast frees the reserved space.
 func (d *Dir) releaseBallast() {
-	if path := filepath.Join(d.path, emptyBallast); isEmptyFile(path) {
-		_ = os.Truncate(path, 0)
+	if d.traits.InBrowser {
+		return
 	}
-	// Node keeps its ballast while it can, because writing it again would slow down every start.
-	if runtime.GOOS != "js" || d.Free() < minFreeBesideBallast {
-		_ = os.Remove(filepath.Join(d.path, writtenBallast)) // there may be none
+
+	if path := filepath.Join(d.path, emptyBallast); d.isEmptyFile(path) {
+		_ = d.truncate(path, 0)
+	}
+	// A written ballast is kept while possible, because writing it again would slow down every start.
+	if d.traits.Ballast != WrittenBallast || d.Free() < minFreeBesideBallast {
+		_ = d.disk.Remove(filepath.Join(d.path, writtenBallast)) // there may be none
 	}
 }
 
 // growBallast reserves the ballast from the free space beyond keepFree bytes. If that fails, the next start just
 // depends on the disk having room.
 func (d *Dir) growBallast(keepFree int64) {
-	if d.hasBallast {
-		reserve(d.path, min(d.Free()-keepFree, maxBallastBytes))
+	if !d.hasBallast || d.traits.Ballast == NoBallast {
+		return
 	}
-}
 
-func isEmptyFile(path string) bool {
-	info, err := os.Lstat(path)
-	return err == nil && info.Mode().IsRegular() && info.Size() == 0
+	path := filepath.Join(d.path, emptyBallast)
+	if d.traits.Ballast == WrittenBallast || (d.exists(path) && !d.isEmptyFile(path)) { // then it's the user's
+		path = filepath.Join(d.path, writtenBallast)
+	}
+	written, _ := d.disk.Stat(path) // there may be none
+	if more := min(d.Free()-keepFree, maxBallastBytes-written.Size); more > 0 {
+		d.disk.Reserve(path, written.Size+more)
+	}
 }

@@ -1,7 +1,6 @@
 package files
 
 import (
-	"encoding/binary"
 	"path/filepath"
 	"strconv"
 	"strings"
@@ -12,18 +11,17 @@ import (
 // InsertCheckpoint atomically and durably adds a record from wal.Checkpoint to the log, in the volume named after
 // the record's number. The record that split the log must have been synced. Appends and syncs continue meanwhile.
 func (d *Dir) InsertCheckpoint(checkpoint wal.Encoded) error {
-	return d.mutateConcurrently("inserting a checkpoint", func() error {
+	return d.mutate("inserting a checkpoint", func() error {
 		volume := filepath.Join(d.logPath(), volumeName(checkpoint.Number))
-		if err := d.stepOn("make", makeDirs, volume); err != nil {
+		if err := d.stepOn("make", d.makeDirs, volume); err != nil {
 			return err
 		}
 
-		data := append(binary.AppendUvarint(nil, uint64(len(checkpoint.Data))), checkpoint.Data...) // as in tidwall/wal
-		if err := d.writeFile(checkpointFile(checkpoint.Number), data); err != nil {
+		if err := d.writeFile(checkpointFile(checkpoint.Number), appendRecord(nil, &checkpoint)); err != nil {
 			return err
 		}
-		d.needed.Store(filepath.Join(d.path, checkpointFile(checkpoint.Number)), nil)
-		return d.stepOn("sync name", syncDir, d.logPath())
+		d.setNeeded(filepath.Join(d.path, checkpointFile(checkpoint.Number)), true)
+		return d.stepOn("sync name", d.disk.SyncDir, d.logPath())
 	})
 }
 

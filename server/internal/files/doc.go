@@ -16,13 +16,16 @@
 // The directory may also hold the user's files, so the package changes only what it recognizes by name or, if that is a
 // common one, by its contents. See [Optional].
 //
-// A volume is a log of github.com/tidwall/wal, whose index is the number of the record. That library does not survive
-// every crash: it can't open a log with a torn tail, it returns flipped bits, it does not sync its directory, and after
-// an error its memory and its file differ. So it is used only for writing. Each start of the member, each Base or
-// Split record, and each gap in the numbers begins a new volume. For reading, replica/wal searches the bytes of the
-// files for records. So no damage can make the library fail, and trimming the log means removing volumes.
+// The package reaches the files only through a [Disk]: package osdisk for the operating system's, package hostdisk for
+// the npm module, and package simdisk for tests.
 //
-// On Linux and in browsers, the newest file is extended with zeros ahead of its records, which makes syncs faster. They
+// A volume has the format of github.com/tidwall/wal, with which osdisk writes it. That library does not survive every
+// crash: it can't open a log with a torn tail, it returns flipped bits, it does not sync its directory, and after an
+// error its memory and its file differ. So it is used only for writing. Each start of the member, each Base or Split
+// record, and each gap in the numbers begins a new volume. For reading, replica/wal searches the bytes of the files for
+// records. So no damage can make the library fail, and trimming the log means removing volumes.
+//
+// Where the disk can, the newest file is extended with zeros ahead of its records, which makes syncs faster. They
 // remain after a crash, and the next start removes them like a torn tail.
 //
 // After a failed write or sync, the content of the disk is unknown. So the error is permanent: all other methods return

@@ -209,7 +209,7 @@ func damage(t *testing.T, file string, r wal.Encoded) {
 		t.Fatal(err)
 	}
 	data[strings.Index(string(data), string(r.Data))+50] ^= 1
-	if err := os.WriteFile(file, data, fileMode); err != nil {
+	if err := os.WriteFile(file, data, FileMode); err != nil {
 		t.Fatal(err)
 	}
 }

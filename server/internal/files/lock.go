@@ -18,22 +18,26 @@ var ErrNoLock = errors.New("this host can't lock the directory, and a second ope
 // another one of the same name.
 type dirLock struct {
 	io.Closer
-	heldFile
+	Held
 }
 
-// lockDir locks a data directory until the result is closed or the process ends. openFlags are those of os.OpenFile for
-// the lock file. It returns ErrLocked, or ErrNoLock unless allowUnlocked is set.
-func lockDir(path string, openFlags int, allowUnlocked bool) (lock dirLock, err error) {
-	path = filepath.Join(path, lockName)
-	lock.Closer, err = lockFile(path, openFlags)
-	if allowUnlocked && errors.Is(err, ErrNoLock) {
-		return dirLock{Closer: io.NopCloser(nil)}, nil
-	} else if err != nil {
-		return dirLock{}, err
+// noLock stands in for the lock on a host that has none.
+type noLock struct{}
+
+func (noLock) Close() error { return nil }
+
+// lockWith locks the directory by calling lockFile, such as Disk.Lock.
+func (d *Dir) lockWith(lockFile func(path string) (io.Closer, error)) error {
+	path := filepath.Join(d.path, lockName)
+	lock, err := lockFile(path)
+	if err != nil {
+		return err
 	}
 
-	if lock.heldFile, err = hold(path); err != nil {
-		return dirLock{}, errors.Join(err, lock.Close())
+	held, err := d.hold(path)
+	if err != nil {
+		return errors.Join(err, lock.Close())
 	}
-	return lock, nil
+	d.lock = dirLock{lock, held}
+	return nil
 }

@@ -2,13 +2,12 @@ package files
 
 import (
 	"cmp"
-	"encoding/json"
 	"errors"
-	"fmt"
 	"hash/crc32"
 	"io/fs"
-	"os"
 	"path/filepath"
+
+	"github.com/castaway-kv/castaway/internal/say"
 )
 
 // ErrChecksum is returned when a small file is malformed, or its checksum is wrong.
@@ -21,62 +20,70 @@ var ErrChecksum = errors.New("wrong checksum")
 // than the newest volume is itself evidence of damage.
 type Marker struct {
 	// Record is the number of a record that the log must reach. Later ones may have been synced too.
-	Record uint64 `json:"record"`
+	Record uint64
 	// RecordCRC is the checksum of that record, which depends on those before it.
-	RecordCRC uint32 `json:"record_crc"`
+	RecordCRC uint32
 	// Volume is the number of the newest volume that may exist.
-	Volume uint64 `json:"volume"`
+	Volume uint64
 	// Cluster is the cluster ID that IdentityFile must hold.
-	Cluster uint64 `json:"cluster_id,string"`
+	Cluster uint64
 	// HadAuth is set once authentication has been enabled, so that a repair knows that even if the log is gone. The
 	// checksum doesn't cover it.
-	HadAuth bool `json:"had_auth,omitzero"`
+	HadAuth bool
 }
 
 func (m Marker) checksum() uint32 {
-	return crc32.ChecksumIEEE(fmt.Appendf(nil, "%d %d %d %d", m.Record, m.Volume, m.RecordCRC, m.Cluster))
+	return crc32.ChecksumIEEE([]byte(say.Sprintf("%d %d %d %d", m.Record, m.Volume, m.RecordCRC, m.Cluster)))
 }
 
-// savedMarker is the content of MarkerFile.
-type savedMarker struct {
-	Marker
-	Checksum uint32 `json:"checksum"`
+// encode returns the content of MarkerFile.
+func (m Marker) encode() []byte {
+	hadAuth := ""
+	if m.HadAuth {
+		hadAuth = `"had_auth":true,`
+	}
+	return []byte(say.Sprintf(`{"record":%d,"record_crc":%d,"volume":%d,"cluster_id":"%d",%s"checksum":%d}`+"\n",
+		m.Record, m.RecordCRC, m.Volume, m.Cluster, hadAuth, m.checksum()))
 }
 
 // readMarker reads the marker of the directory at path. The error matches fs.ErrNotExist if there is none.
-func readMarker(path string) (Marker, error) {
+func (f *Folder) readMarker(path string) (Marker, error) {
 	path = filepath.Join(path, MarkerFile)
-	m, err := readMarkerFile(path)
+	m, err := f.readMarkerFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		// A browser may replace a file by removing it first, and be killed in between.
-		if next, err := readMarkerFile(path + partSuffix); !errors.Is(err, ErrChecksum) {
+		if next, err := f.readMarkerFile(path + partSuffix); !errors.Is(err, ErrChecksum) {
 			return next, err
 		}
 	}
 	return m, err
 }
 
-func readMarkerFile(path string) (Marker, error) {
-	data, err := os.ReadFile(path)
+func (f *Folder) readMarkerFile(path string) (Marker, error) {
+	data, err := f.disk.ReadFile(path, nil)
 	if err != nil {
 		return Marker{}, err
 	}
 
-	var saved savedMarker
-	if json.Unmarshal(data, &saved) != nil || saved.Checksum != saved.checksum() {
+	o := ParseObject(data)
+	m := Marker{
+		Record: o.Uint("record"), RecordCRC: o.Uint32("record_crc"), Volume: o.Uint("volume"),
+		Cluster: o.QuotedUint("cluster_id"), HadAuth: o.Bool("had_auth"),
+	}
+	if o.Uint32("checksum") != m.checksum() || !o.IsValid() {
 		return Marker{}, ErrChecksum
 	}
-	return saved.Marker, nil
+	return m, nil
 }
 
 // keepMarker gives the marker its final name if readMarker has found it under the temporary one, which the next write
 // would truncate.
 func (d *Dir) keepMarker() error {
 	path := filepath.Join(d.path, MarkerFile)
-	if _, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) {
-		return d.publish(path+partSuffix, path)
+	if !d.isMissing(path) {
+		return nil
 	}
-	return nil
+	return d.edit(path+partSuffix, func(file Writer) error { return d.publish(file, path+partSuffix, path) })
 }
 
 // Mark durably notes that the log must contain m.Record, which the caller has synced. The caller need not set m.Volume.
@@ -97,8 +104,7 @@ func (d *Dir) advanceMarker(m Marker) error {
 		return nil
 	}
 
-	data, _ := json.Marshal(savedMarker{m, m.checksum()}) // can't fail
-	if err := d.writeFile(MarkerFile, append(data, '\n')); err != nil {
+	if err := d.writeFile(MarkerFile, m.encode()); err != nil {
 		return err
 	}
 	d.marker = m

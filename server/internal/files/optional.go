@@ -3,7 +3,6 @@ package files
 import (
 	"errors"
 	"io/fs"
-	"os"
 	"path/filepath"
 )
 
@@ -18,46 +17,38 @@ type Optional struct {
 	IsOwn func(data []byte) bool
 }
 
-// Read returns the contents of the file in dir, which might be the user's. The error matches fs.ErrNotExist if there is
-// no such file, or if dir is empty.
-func (o Optional) Read(dir string) (data []byte, err error) {
-	if dir == "" {
-		return nil, fs.ErrNotExist
-	}
-
+// ReadOptional returns the contents of o, which might be the user's. The error matches fs.ErrNotExist if there is no
+// such file.
+func (f *Folder) ReadOptional(o Optional) (data []byte, err error) {
 	// A browser may replace a file by removing it first, and be killed before it has renamed the new one.
 	for _, name := range []string{ownPrefix + o.Name, o.Name, o.Name + partSuffix} {
-		if data, err = os.ReadFile(filepath.Join(dir, name)); !errors.Is(err, fs.ErrNotExist) {
+		if data, err = f.ReadFile(name); !errors.Is(err, fs.ErrNotExist) {
 			break
 		}
 	}
 	return data, err
 }
 
-// Write replaces the file in dir atomically and durably, unless dir is empty. Unlike an error of Dir.WriteFile, its
-// error doesn't stop the member.
-func (o Optional) Write(dir string, data []byte) error {
-	if dir == "" {
+// WriteOptional replaces o atomically and durably. Unlike an error of Dir.WriteFile, its error doesn't stop the member.
+func (f *Folder) WriteOptional(o Optional, data []byte) error {
+	if f.path == "" {
 		return nil
 	}
 
 	name := o.Name
-	path := filepath.Join(dir, name)
-	isPartTaken := o.isTaken(path+partSuffix) && !isEmptyFile(path+partSuffix) // a crash can leave an empty one
-	if exists(filepath.Join(dir, ownPrefix+name)) || o.isTaken(path) || isPartTaken {
+	path := filepath.Join(f.path, name)
+	isPartTaken := f.isTaken(o, path+partSuffix) && !f.isEmptyFile(path+partSuffix) // a crash can leave an empty one
+	if f.exists(filepath.Join(f.path, ownPrefix+name)) || f.isTaken(o, path) || isPartTaken {
 		name = ownPrefix + name
 	}
-	return (&Dir{path: dir}).writeFile(name, data)
+	return At(f.path, f.disk).writeFile(name, data) // without the hook, whose errors are meant to stop the member
 }
 
 // isTaken reports whether there is something at path that a member hasn't written.
-func (o Optional) isTaken(path string) bool {
-	data, err := os.ReadFile(path)
-	return exists(path) && (err != nil || !o.IsOwn(data))
-}
-
-// exists reports whether there is anything at path, even a symbolic link that leads nowhere.
-func exists(path string) bool {
-	_, err := os.Lstat(path)
-	return err == nil
+func (f *Folder) isTaken(o Optional, path string) bool {
+	if !f.exists(path) {
+		return false
+	}
+	data, err := f.disk.ReadFile(path, nil)
+	return err != nil || !o.IsOwn(data)
 }

@@ -2,11 +2,12 @@ package files
 
 import (
 	"errors"
-	"fmt"
 	"io/fs"
-	"os"
+	"runtime"
 	"syscall"
 	"time"
+
+	"github.com/castaway-kv/castaway/internal/say"
 )
 
 // ErrRefused is returned when a file still can't be renamed or removed after maxRefusedTime. A refusal changes nothing
@@ -19,56 +20,54 @@ const maxRefusedTime = 3 * time.Second
 
 // The errors that Windows returns for a file that another program has open, besides "access denied".
 const (
-	errSharingViolation = syscall.Errno(32)
+	ErrSharingViolation = syscall.Errno(32)
 	errDirNotEmpty      = syscall.Errno(145) // a removed file stays in its directory until it's closed
 )
 
 // isRefusal reports whether err may only mean that a program such as a virus scanner has a file open. Windows is the
 // usual source, but its drives are also mounted into Linux containers and WSL.
 func isRefusal(err error) bool {
-	if onWindows && (errors.Is(err, errSharingViolation) || errors.Is(err, errDirNotEmpty)) {
+	if runtime.GOOS == "windows" && (errors.Is(err, ErrSharingViolation) || errors.Is(err, errDirNotEmpty)) {
 		return true
 	}
 	return errors.Is(err, fs.ErrPermission) || errors.Is(err, syscall.EBUSY) || errors.Is(err, syscall.ENOTEMPTY)
 }
 
 // stepUntilAccepted is like step, but retries op while it's refused.
-func (d *Dir) stepUntilAccepted(opName string, op func() error) error {
+func (f *Folder) stepUntilAccepted(opName string, op func() error) error {
 	waited := time.Duration(0)
 	for pause := time.Millisecond; ; pause = min(2*pause, 100*time.Millisecond) {
-		err := d.step(opName, op)
+		err := f.step(opName, op)
 		if !isRefusal(err) {
 			return err
 		}
 		if waited >= maxRefusedTime {
-			return fmt.Errorf("%w (%w)", err, ErrRefused)
+			return say.Errorf("%w (%w)", err, ErrRefused)
 		}
-		time.Sleep(pause)
+		f.disk.Sleep(pause)
 		waited += pause
 	}
 }
 
-func (d *Dir) rename(from, to string) error {
-	return d.stepUntilAccepted("rename", func() error { return os.Rename(from, to) })
+func (f *Folder) rename(from, to string) error {
+	return f.stepUntilAccepted("rename", func() error { return f.disk.Rename(from, to) })
 }
 
-// removeWith removes path by calling remove, such as os.RemoveAll.
+// removeWith removes path by calling remove, such as removeAll.
 func (d *Dir) removeWith(remove func(path string) error, path string) error {
-	d.needed.Delete(path)
+	d.setNeeded(path, false)
 	return d.stepUntilAccepted("remove", func() error { return remove(path) })
 }
 
 // mutateAllowingRefusal is like mutate, but ErrRefused isn't permanent.
 func (d *Dir) mutateAllowingRefusal(opName string, f func() error) error {
-	d.mu.Lock()
-	defer d.mu.Unlock()
 	if err := d.checkWritable(opName); err != nil {
 		return err
 	}
 
 	err := f()
 	if errors.Is(err, ErrRefused) {
-		return fmt.Errorf("files: %s: %w", opName, err)
+		return say.Errorf("files: %s: %w", opName, err)
 	}
 	return d.recordError(opName, err)
 }

@@ -12,17 +12,12 @@ import (
 // that depend on each other.
 func TestReplaceSyncsInOrder(t *testing.T) {
 	t.Chdir(t.TempDir())
-	if err := makeDirs("parent/data/log"); err != nil {
+	if err := os.MkdirAll("parent/data/log", DirMode); err != nil {
 		t.Fatal(err)
 	}
 
 	var got strings.Builder
-	withoutSync(t)
-	fsync = func(f *os.File) error {
-		got.WriteString("sync " + filepath.Base(f.Name()) + "; ")
-		return nil
-	}
-	dir, err := OpenOffline("parent/data", func(name string, do func() error) error {
+	dir, err := OpenOffline("parent/data", syncRecorder{RealDisk, &got}, func(name string, do func() error) error {
 		if name != "sync" {
 			got.WriteString(name + "; ")
 		}
@@ -44,4 +39,15 @@ func TestReplaceSyncsInOrder(t *testing.T) {
 	if got.String() != want {
 		t.Errorf("the steps are\n%s\nwant\n%s", &got, want)
 	}
+}
+
+// syncRecorder notes which directories are synced.
+type syncRecorder struct {
+	OfflineDisk
+	steps *strings.Builder
+}
+
+func (r syncRecorder) SyncDir(path string) error {
+	r.steps.WriteString("sync " + filepath.Base(path) + "; ")
+	return nil
 }

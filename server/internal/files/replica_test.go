@@ -119,7 +119,7 @@ func (s *mirroredMember) start(now time.Duration) {
 	t := s.t
 	t.Helper()
 	var err error
-	if s.dir, err = Open(s.path); err != nil {
+	if s.dir, err = openReal(s.path); err != nil {
 		t.Fatal(err)
 	}
 

@@ -33,7 +33,7 @@ func openLoaded(path string, o Options) (*Dir, error) {
 
 func TestSnapshots(t *testing.T) {
 	path := t.TempDir()
-	d, err := openLoaded(path, Options{})
+	d, err := openLoaded(path, Options{Disk: RealDisk})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -41,7 +41,7 @@ func TestSnapshots(t *testing.T) {
 		d.SaveSnapshot(saveFunc(namePadding+"1", "one")), d.SaveSnapshot(saveFunc(namePadding+"2", "two")),
 		d.SaveSnapshot(saveFunc(namePadding+"2", "TWO")),
 		d.SaveSnapshot(saveFunc(namePadding+"3", "three")), d.SaveSnapshot(saveFunc(TrialName, "not kept")),
-		os.WriteFile(filepath.Join(d.snapshotPath(), ownPart), []byte("fo"), fileMode),
+		os.WriteFile(filepath.Join(d.snapshotPath(), ownPart), []byte("fo"), FileMode),
 	); err != nil {
 		t.Fatal(err)
 	}
@@ -73,7 +73,7 @@ func TestSnapshots(t *testing.T) {
 	if err := d.Close(); err != nil {
 		t.Fatal(err)
 	}
-	if d, err = openLoaded(path, Options{}); err != nil {
+	if d, err = openLoaded(path, Options{Disk: RealDisk}); err != nil {
 		t.Fatal(err)
 	}
 	if got, want := snapshots(t, d), "2=TWO 3=three"; got != want {
@@ -87,11 +87,11 @@ func TestSnapshots(t *testing.T) {
 
 // Without the lock, a snapshot could overwrite the one that the directory's next opener is writing.
 func TestSnapshotWithoutLock(t *testing.T) {
-	if onWindows {
+	if RealDisk.Traits().KeepsOpenFiles {
 		t.Skip("nobody can remove the lock file")
 	}
 	path := t.TempDir()
-	d, err := openLoaded(path, Options{})
+	d, err := openLoaded(path, Options{Disk: RealDisk})
 	if err := errors.Join(err, os.Remove(filepath.Join(path, "lock"))); err != nil {
 		t.Fatal(err)
 	}
@@ -107,7 +107,7 @@ func TestSnapshotKilled(t *testing.T) {
 	for n := 0; ; n++ {
 		path := t.TempDir()
 		steps := 0
-		d, err := openLoaded(path, Options{Hook: beforeEachStep(func(string) error {
+		d, err := openLoaded(path, Options{Disk: RealDisk, Hook: beforeEachStep(func(string) error {
 			if steps++; steps > n {
 				return killed
 			}
@@ -119,7 +119,7 @@ func TestSnapshotKilled(t *testing.T) {
 				d.RemoveSnapshots(namePadding+"2"))
 			_ = d.lock.Close()
 		}
-		after, openErr := openLoaded(path, Options{})
+		after, openErr := openLoaded(path, Options{Disk: RealDisk})
 		if openErr != nil {
 			t.Fatal(openErr)
 		}

@@ -3,7 +3,6 @@ package files
 import (
 	"bytes"
 	"encoding/binary"
-	"os"
 
 	"github.com/castaway-kv/castaway/replica/wal"
 )
@@ -22,7 +21,7 @@ type Tail struct {
 func (l *Log) ReadTail(end wal.LogEnd) (Tail, error) {
 	t := Tail{offset: end.Size}
 	for _, file := range l.Files[end.Segment:] {
-		data, err := os.ReadFile(file)
+		data, err := l.disk.ReadFile(file, nil)
 		if err != nil {
 			return Tail{}, err
 		}

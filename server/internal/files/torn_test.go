@@ -19,12 +19,12 @@ func TestIsTorn(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	durable := m.dir.log.size
+	durable := int(m.dir.log.size)
 	if err := errors.Join(m.entries(strings.Repeat("large", 300), "b"), m.sync(), m.dir.Close()); err != nil {
 		t.Fatal(err)
 	}
 
-	after, err := readLog(path)
+	after, err := m.dir.readLog(path)
 	if err != nil {
 		t.Fatal(err)
 	}

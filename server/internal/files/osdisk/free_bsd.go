@@ -1,6 +1,6 @@
 //go:build darwin || freebsd
 
-package files
+package osdisk
 
 import "syscall"
 

@@ -1,6 +1,6 @@
 //go:build unix
 
-package files
+package osdisk
 
 import (
 	"cmp"
@@ -9,6 +9,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/castaway-kv/castaway/server/internal/files"
 )
 
 // Root leaves nothing in, or in place of, what belongs to the service's user.
@@ -23,15 +25,15 @@ func TestRootRefusesOtherOwners(t *testing.T) {
 		{"volume/log", "volume"},
 	} {
 		t.Chdir(t.TempDir())
-		if err := cmp.Or(makeDirs(c.owned), os.Chown(c.owned, serviceUser, -1)); err != nil {
+		if err := cmp.Or(os.MkdirAll(c.owned, 0o700), os.Chown(c.owned, serviceUser, -1)); err != nil {
 			t.Fatal(err)
 		}
-		dir, err := OpenOffline(c.dataDir, nil)
+		dir, err := files.OpenOffline(c.dataDir, Disk{}, nil)
 		if err != nil {
 			t.Fatal(err)
 		}
 
-		err = cmp.Or(dir.Replace(func(*Dir) error { return nil }), dir.Close())
+		err = cmp.Or(dir.Replace(func(*files.Dir) error { return nil }), dir.Close())
 		if want := fmt.Sprint(c.owned, " belongs to user ", serviceUser); !strings.HasPrefix(fmt.Sprint(err), want) {
 			t.Errorf("%+v: %v", c, err)
 		}

@@ -1,6 +1,6 @@
 //go:build linux || darwin || freebsd
 
-package files
+package osdisk
 
 import (
 	"math"
@@ -8,9 +8,9 @@ import (
 )
 
 // Free returns how many bytes can still be written to the directory, or math.MaxInt64 if that is unknown.
-func (d *Dir) Free() int64 {
+func (Disk) Free(path string) int64 {
 	var s syscall.Statfs_t
-	if err := syscall.Statfs(d.path, &s); err != nil || s.Blocks == 0 {
+	if err := syscall.Statfs(path, &s); err != nil || s.Blocks == 0 {
 		return math.MaxInt64
 	}
 	return int64(s.Bavail) * blockSize(&s)

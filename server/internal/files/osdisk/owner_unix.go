@@ -1,6 +1,6 @@
 //go:build unix
 
-package files
+package osdisk
 
 import (
 	"fmt"
@@ -12,9 +12,9 @@ import (
 // isRoot is a variable so that any user can run the tests.
 var isRoot = os.Geteuid() == 0
 
-// checkOwner returns an error if root runs this program, but path was set up for another user, who could not open
+// CheckOwner returns an error if root runs this program, but path was set up for another user, who could not open
 // root's files. Changing their owner instead would have root follow the links of a directory that this user controls.
-func checkOwner(path string) error {
+func (Disk) CheckOwner(path string) error {
 	info, err := os.Stat(path)
 	if err != nil || !isRoot {
 		return err
@@ -33,8 +33,7 @@ func checkOwner(path string) error {
 	return nil
 }
 
-// isMountPoint reports whether path is a directory on another file system than its parent.
-func isMountPoint(path string) bool {
+func (Disk) IsMountPoint(path string) bool {
 	var s, parent syscall.Stat_t
 	if syscall.Stat(path, &s) != nil || syscall.Stat(filepath.Dir(path), &parent) != nil {
 		return false

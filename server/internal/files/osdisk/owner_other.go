@@ -1,0 +1,7 @@
+//go:build !unix
+
+package osdisk
+
+func (Disk) CheckOwner(string) error { return nil }
+
+func (Disk) IsMountPoint(string) bool { return false }
