@@ -12,7 +12,7 @@ import (
 
 	"github.com/castaway-kv/castaway/kv/auth"
 	"github.com/castaway-kv/castaway/server/authn"
-	"github.com/castaway-kv/castaway/server/internal/files"
+	"github.com/castaway-kv/castaway/server/internal/files/osdisk"
 )
 
 // signedTokens implements etcd's JSON Web Tokens. They need no memory, and survive a restart.
@@ -152,7 +152,7 @@ func readKey[Key any](option, file string, parse func([]byte) (Key, error)) (key
 		return key, nil
 	}
 
-	data, err := files.ReadCredentials(file)
+	data, err := osdisk.ReadCredentials(file)
 	if err == nil {
 		key, err = parse(data)
 	}

@@ -22,6 +22,7 @@ import (
 	"github.com/castaway-kv/castaway/server/extras"
 	"github.com/castaway-kv/castaway/server/internal/apiv2"
 	"github.com/castaway-kv/castaway/server/internal/files"
+	"github.com/castaway-kv/castaway/server/internal/files/osdisk"
 	"github.com/castaway-kv/castaway/server/internal/metrics"
 	"github.com/castaway-kv/castaway/server/standalone"
 )
@@ -192,12 +193,12 @@ func (s *Server) completeURLs() {
 
 	c.PeerURLs = slices.Sorted(slices.Values(c.PeerURLs))
 	var saved []string
-	if text, _ := peerURLsFile.Read(c.Dir); peerURLsFile.IsOwn(text) { // there may be none
+	if text, _ := files.At(c.Dir, osdisk.Disk{}).ReadOptional(peerURLsFile); peerURLsFile.IsOwn(text) { // there may be none
 		saved = strings.Fields(string(text))
 	}
 	if len(c.PeerURLs) == 0 || slices.Equal(saved, c.PeerURLs) {
 		c.PeerURLs = saved
-	} else if err := peerURLsFile.Write(c.Dir, []byte(strings.Join(c.PeerURLs, "\n")+"\n")); err != nil {
+	} else if err := files.At(c.Dir, osdisk.Disk{}).WriteOptional(peerURLsFile, []byte(strings.Join(c.PeerURLs, "\n")+"\n")); err != nil {
 		c.Log.Warn("the peer URLs can't be saved: set --initial-advertise-peer-urls on every start", "error", err)
 	}
 	if len(c.PeerURLs) == 0 {

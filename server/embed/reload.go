@@ -6,7 +6,7 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/castaway-kv/castaway/server/internal/files"
+	"github.com/castaway-kv/castaway/server/internal/files/osdisk"
 )
 
 // reloader holds a value that is parsed from files, and parses them again when they change. It compares their
@@ -65,7 +65,7 @@ func (r *reloader[T]) load() (T, error) {
 
 func readFiles(paths []string) (contents [][]byte, err error) {
 	for _, path := range paths {
-		data, err := files.ReadCredentials(path)
+		data, err := osdisk.ReadCredentials(path)
 		if err != nil {
 			return nil, err
 		}

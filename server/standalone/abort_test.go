@@ -16,6 +16,7 @@ import (
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/server/internal/files"
+	"github.com/castaway-kv/castaway/server/internal/files/osdisk"
 )
 
 // crampedDisk has a given number of bytes free for a snapshot. If isHidden is set, only a failed write reveals that.
@@ -53,7 +54,7 @@ func openCramped(t *testing.T, isHidden bool) (*Node, *crampedDisk) {
 	disk := &crampedDisk{path: t.TempDir(), isHidden: isHidden}
 	disk.room.Store(1 << 40)
 	n := open(t, Config{Dir: disk.path, open: func(dir string) (_ storage, err error) {
-		disk.Dir, err = files.Open(dir)
+		disk.Dir, err = files.OpenWith(dir, files.Options{Disk: osdisk.Disk{}})
 		return disk, err
 	}})
 	for i := range 6 {

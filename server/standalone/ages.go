@@ -10,6 +10,7 @@ import (
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/server/internal/files"
+	"github.com/castaway-kv/castaway/server/internal/files/osdisk"
 )
 
 // ageTable knows roughly how old the revisions are, for Compaction.Age. It is saved, because a program may never run
@@ -39,7 +40,7 @@ func (t *ageTable) list() []ageMark { return *cmp.Or(t.marks.Load(), new([]ageMa
 func (t *ageTable) load(dir string, revision kv.Revision) {
 	var marks []ageMark
 	isAhead := func(m ageMark) bool { return m.Revision > revision || m.Time.After(time.Now()) } // as after a repair
-	data, _ := agesFile.Read(dir)
+	data, _ := files.At(dir, osdisk.Disk{}).ReadOptional(agesFile)
 	if agesFile.IsOwn(data) && json.Unmarshal(data, &marks) == nil && !slices.ContainsFunc(marks, isAhead) {
 		t.marks.Store(&marks)
 	}
@@ -62,7 +63,7 @@ func (t *ageTable) add(dir string, r *retention, revision kv.Revision) {
 	marks = slices.DeleteFunc(marks, func(m ageMark) bool { return m.Revision < expired })
 	t.marks.Store(&marks)
 	if data, err := json.Marshal(marks); err == nil {
-		_ = agesFile.Write(dir, data) // the older file is still true
+		_ = files.At(dir, osdisk.Disk{}).WriteOptional(agesFile, data) // the older file is still true
 	}
 }
 

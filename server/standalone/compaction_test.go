@@ -14,6 +14,7 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/watch"
 	"github.com/castaway-kv/castaway/server/internal/files"
+	"github.com/castaway-kv/castaway/server/internal/files/osdisk"
 )
 
 var document = strings.Repeat("x", 100_000)
@@ -189,7 +190,7 @@ func TestEtcdScheduleYieldsToQuota(t *testing.T) {
 func TestEtcdScheduleYieldsToDisk(t *testing.T) {
 	config := Config{Dir: t.TempDir(), NoSync: true, Compaction: Compaction{Revisions: 1}, EtcdSchedule: true}
 	config.open = func(path string) (storage, error) {
-		dir, err := files.Open(path)
+		dir, err := files.OpenWith(path, files.Options{Disk: osdisk.Disk{}})
 		return smallDisk{Dir: dir, path: path, capacity: 100 << 20}, err
 	}
 

@@ -16,6 +16,7 @@ import (
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/replica/wal"
 	"github.com/castaway-kv/castaway/server/internal/files"
+	"github.com/castaway-kv/castaway/server/internal/files/osdisk"
 )
 
 var (
@@ -64,7 +65,7 @@ func newDisk(t *testing.T) *faultyDisk {
 // open is for Config.open.
 func (d *faultyDisk) open(dir string) (storage, error) {
 	d.off.Store(false)
-	opened, err := files.OpenWith(dir, files.Options{Hook: d.step})
+	opened, err := files.OpenWith(dir, files.Options{Disk: osdisk.Disk{}, Hook: d.step})
 	if err != nil {
 		return nil, err
 	}
@@ -145,6 +146,9 @@ func (d *faultyDisk) partialWrite(pattern string, write func() error) error {
 	}
 
 	for path, size := range after {
+		if _, ok := before[path]; !ok && pattern == logFiles { // a checkpoint may have been inserted meanwhile
+			continue
+		}
 		if err := os.Truncate(path, before[path]+d.failureRNG.Int64N(size-before[path]+1)); err != nil {
 			return err
 		}

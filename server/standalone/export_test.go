@@ -18,6 +18,7 @@ import (
 	"github.com/castaway-kv/castaway/kv/machine"
 	"github.com/castaway-kv/castaway/kv/mvcc"
 	"github.com/castaway-kv/castaway/server/internal/files"
+	"github.com/castaway-kv/castaway/server/internal/files/osdisk"
 )
 
 func export(t *testing.T, n *Node) []byte {
@@ -213,7 +214,7 @@ func TestInterruptedImport(t *testing.T) {
 	for limit, finished := int64(1), false; !finished; limit++ {
 		disk := newDisk(t)
 		n := open(t, Config{Dir: disk.dir, syncMarkerDelay: time.Hour, open: func(dir string) (storage, error) {
-			return files.OpenWith(dir, files.Options{Hook: func(_ string, do func() error) error {
+			return files.OpenWith(dir, files.Options{Disk: osdisk.Disk{}, Hook: func(_ string, do func() error) error {
 				if disk.stepsToFailure.Add(-1) == 0 {
 					return errDisk
 				}

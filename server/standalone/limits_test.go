@@ -23,6 +23,7 @@ import (
 	"github.com/castaway-kv/castaway/kv/machine"
 	"github.com/castaway-kv/castaway/replica"
 	"github.com/castaway-kv/castaway/server/internal/files"
+	"github.com/castaway-kv/castaway/server/internal/files/osdisk"
 )
 
 func do(t *testing.T, n *Node, r kv.Request) kv.Response {
@@ -188,7 +189,7 @@ func TestCostOfKeysToCome(t *testing.T) {
 func TestCloseDuringSnapshot(t *testing.T) {
 	closing := make(chan *Node, 1)
 	c := Config{Dir: t.TempDir(), syncMarkerDelay: time.Hour, open: func(path string) (storage, error) {
-		return files.OpenWith(path, files.Options{Hook: func(name string, do func() error) error {
+		return files.OpenWith(path, files.Options{Disk: osdisk.Disk{}, Hook: func(name string, do func() error) error {
 			if name == "save" {
 				<-(<-closing).Stopped()
 			}

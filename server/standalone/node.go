@@ -20,6 +20,7 @@ import (
 	"github.com/castaway-kv/castaway/replica/wal"
 	"github.com/castaway-kv/castaway/server/frontend"
 	"github.com/castaway-kv/castaway/server/internal/files"
+	"github.com/castaway-kv/castaway/server/internal/files/osdisk"
 	"github.com/castaway-kv/castaway/server/internal/throttle"
 )
 
@@ -99,6 +100,8 @@ type Node struct {
 	// lastSynced is the marker for the last synced WAL record. lastMarked is the value of lastSynced that was last
 	// saved to synced.json. Only the storage goroutine may access them.
 	lastSynced, lastMarked files.Marker
+	// logMu lets one goroutine at a time use the log.
+	logMu sync.Mutex
 
 	workers sync.WaitGroup
 	status  atomic.Pointer[Status]
@@ -264,7 +267,7 @@ func (n *Node) openStorage() (storage, error) {
 		return nopStorage{}, nil
 	}
 
-	options := files.Options{AllowUnlocked: n.config.AllowUnlocked, Ballast: n.config.Ballast}
+	options := files.Options{Disk: osdisk.Disk{}, AllowUnlocked: n.config.AllowUnlocked, Ballast: n.config.Ballast}
 	dir, err := files.OpenWith(n.config.Dir, options)
 	if err != nil {
 		return nil, err // a nil *files.Dir is not a nil storage

@@ -16,6 +16,7 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/watch"
 	"github.com/castaway-kv/castaway/server/internal/files"
+	"github.com/castaway-kv/castaway/server/internal/files/osdisk"
 )
 
 func open(t testing.TB, c Config) *Node {
@@ -392,7 +393,7 @@ func TestSlowDeletion(t *testing.T) {
 			return do()
 		}
 		n := open(t, Config{Dir: t.TempDir(), RequestTimeout: time.Hour, open: func(path string) (_ storage, err error) {
-			dir, err = files.OpenWith(path, files.Options{Hook: hang})
+			dir, err = files.OpenWith(path, files.Options{Disk: osdisk.Disk{}, Hook: hang})
 			return trimNotifier{dir, &isTrimming}, err
 		}})
 		put(t, n, "old", document)

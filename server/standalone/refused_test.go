@@ -14,13 +14,14 @@ import (
 	"time"
 
 	"github.com/castaway-kv/castaway/server/internal/files"
+	"github.com/castaway-kv/castaway/server/internal/files/osdisk"
 )
 
 // scannedConfig returns a configuration whose renames and removals fail with the error that refuse returns, as they do
 // on Windows while a virus scanner has the file open.
 func scannedConfig(dir string, refuse func(step string) error) Config {
 	return Config{Dir: dir, NoSync: true, open: func(dir string) (storage, error) {
-		return files.OpenWith(dir, files.Options{Hook: func(step string, do func() error) error {
+		return files.OpenWith(dir, files.Options{Disk: osdisk.Disk{}, Hook: func(step string, do func() error) error {
 			if step == "rename" || step == "remove" {
 				if err := refuse(step); err != nil {
 					return err
@@ -102,7 +103,7 @@ func TestObsoleteFilesAreRemovedLater(t *testing.T) {
 		dir := t.TempDir()
 		var isRefused atomic.Bool
 		n := open(t, Config{Dir: dir, NoSync: true, open: func(dir string) (storage, error) {
-			opened, err := files.Open(dir)
+			opened, err := files.OpenWith(dir, files.Options{Disk: osdisk.Disk{}})
 			return refusingStorage{opened, &isRefused}, err
 		}})
 		countSnapshots := func() int {
@@ -162,7 +163,7 @@ func (untrimmedStorage) Trim(uint64) error { return files.ErrRefused }
 func openUntrimmed(t *testing.T, dir string) *Node {
 	t.Helper()
 	return open(t, Config{Dir: dir, open: func(dir string) (storage, error) {
-		opened, err := files.Open(dir)
+		opened, err := files.OpenWith(dir, files.Options{Disk: osdisk.Disk{}})
 		return untrimmedStorage{opened}, err
 	}})
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/castaway-kv/castaway/replica"
 	"github.com/castaway-kv/castaway/replica/wal"
 	"github.com/castaway-kv/castaway/server/internal/files"
+	"github.com/castaway-kv/castaway/server/internal/files/osdisk"
 )
 
 // ErrLosesAuth is documented in package server.
@@ -39,7 +40,7 @@ type RepairPlan struct {
 
 // PlanRepair implements server.PlanRepair.
 func PlanRepair(path string) (*RepairPlan, error) {
-	dir, err := files.OpenOffline(path, nil)
+	dir, err := files.OpenOffline(path, osdisk.Disk{}, nil)
 	if err != nil {
 		return nil, err
 	}

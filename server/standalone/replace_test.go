@@ -16,6 +16,7 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/server/internal/files"
+	"github.com/castaway-kv/castaway/server/internal/files/osdisk"
 )
 
 // interruption makes one file operation of a command fail.
@@ -29,7 +30,7 @@ type interruption struct {
 // run runs command on a directory, and returns the number of its operations.
 func (x interruption) run(t *testing.T, path string, command func(*files.Offline) error) (steps int) {
 	t.Helper()
-	dir, err := files.OpenOffline(path, func(_ string, do func() error) error {
+	dir, err := files.OpenOffline(path, osdisk.Disk{}, func(_ string, do func() error) error {
 		steps++
 		switch {
 		case steps == x.step && x.takesEffect:

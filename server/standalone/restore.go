@@ -14,6 +14,7 @@ import (
 	"github.com/castaway-kv/castaway/replica"
 	"github.com/castaway-kv/castaway/replica/wal"
 	"github.com/castaway-kv/castaway/server/internal/files"
+	"github.com/castaway-kv/castaway/server/internal/files/osdisk"
 )
 
 // ErrNotEmpty is documented in package server.
@@ -31,7 +32,7 @@ func Restore(path string, state *machine.Machine, bump kv.Revision) (err error) 
 	// etcd's snapshots have no setting, and a program's default mustn't discard their history.
 	store.historySetting = cmp.Or(store.historySetting, Compaction{KeepAll: true}.encode())
 
-	dir, err := files.OpenOffline(path, nil)
+	dir, err := files.OpenOffline(path, osdisk.Disk{}, nil)
 	if err != nil {
 		return err
 	}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/castaway-kv/castaway/server/internal/files"
+	"github.com/castaway-kv/castaway/server/internal/files/osdisk"
 )
 
 // A store's history setting is chosen when the store is created or imported, and afterward only by an explicit
@@ -70,7 +71,7 @@ func (n *Node) chooseHistory(isNew bool) {
 	ownDefault := Compaction{KeepAll: c.EtcdSchedule, Recent: !c.EtcdSchedule}
 
 	var remembered Compaction
-	data, readErr := historyFile.Read(c.Dir)
+	data, readErr := files.At(c.Dir, osdisk.Disk{}).ReadOptional(historyFile)
 	if !isNew && !errors.Is(readErr, fs.ErrNotExist) {
 		var err error
 		if remembered, err = decodeCompaction(string(data)); err != nil && !isExplicit {
@@ -96,7 +97,7 @@ func (n *Node) saveHistory() {
 	if !n.isHistoryUnsaved.Swap(false) {
 		return
 	}
-	if err := historyFile.Write(n.config.Dir, []byte(n.history().encode())); err != nil {
+	if err := files.At(n.config.Dir, osdisk.Disk{}).WriteOptional(historyFile, []byte(n.history().encode())); err != nil {
 		n.config.Log.Warn("the directory can't remember how much history to keep", "error", err)
 		n.isHistoryUnsaved.Store(true)
 	}
@@ -111,7 +112,7 @@ func (n *Node) prepareHistory(setting string) (finish func(isImported bool)) {
 	}
 
 	c, _ := decodeCompaction(setting)
-	err := historyFile.Write(n.config.Dir, []byte(c.encode()))
+	err := files.At(n.config.Dir, osdisk.Disk{}).WriteOptional(historyFile, []byte(c.encode()))
 	return func(isImported bool) {
 		if isImported {
 			n.setHistory(c, true)

@@ -190,7 +190,12 @@ func (n *Node) runSnapshot(job *replica.SnapshotJob) {
 
 // saveSnapshot durably writes the snapshot's file.
 func (n *Node) saveSnapshot(job *replica.SnapshotJob) (taken raft.Snapshot, err error) {
-	if err := n.syncIfDeferred(); err != nil { // a snapshot that is ahead of the log counts as damage
+	if n.config.NoSync {
+		n.logMu.Lock()
+		err = n.storage.Sync() // a snapshot that is ahead of the log counts as damage
+		n.logMu.Unlock()
+	}
+	if err != nil {
 		return taken, err
 	}
 

@@ -16,6 +16,7 @@ import (
 	"github.com/castaway-kv/castaway/replica"
 	"github.com/castaway-kv/castaway/replica/wal"
 	"github.com/castaway-kv/castaway/server/internal/files"
+	"github.com/castaway-kv/castaway/server/internal/files/osdisk"
 )
 
 // snapshotRun puts numbered keys around the snapshots of a node, and copies its directory at every step of the disk.
@@ -105,7 +106,7 @@ func TestCrashAtEveryStepOfASnapshot(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			r := &snapshotRun{t: t, putsMeanwhile: putsMeanwhile}
 			r.node = open(t, Config{Dir: t.TempDir(), syncMarkerDelay: time.Hour, open: func(dir string) (_ storage, err error) {
-				r.Dir, err = files.OpenWith(dir, files.Options{Hook: r.step})
+				r.Dir, err = files.OpenWith(dir, files.Options{Disk: osdisk.Disk{}, Hook: r.step})
 				return r, err
 			}})
 

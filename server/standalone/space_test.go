@@ -19,6 +19,7 @@ import (
 	"github.com/castaway-kv/castaway/replica"
 	"github.com/castaway-kv/castaway/replica/wal"
 	"github.com/castaway-kv/castaway/server/internal/files"
+	"github.com/castaway-kv/castaway/server/internal/files/osdisk"
 )
 
 func TestSpacePolicy(t *testing.T) {
@@ -154,7 +155,7 @@ func TestNoRoomOnDisk(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			config := Config{Dir: t.TempDir(), snapshotBytes: c.snapshotBytes, open: func(path string) (storage, error) {
-				dir, err := files.Open(path)
+				dir, err := files.OpenWith(path, files.Options{Disk: osdisk.Disk{}})
 				return smallDisk{dir, path, c.capacity, c.hidden}, err
 			}}
 
@@ -319,7 +320,7 @@ func TestDiskFilledByOthers(t *testing.T) {
 		var log logBuffer
 		logger := slog.New(slog.NewTextHandler(&log, nil))
 		n := open(t, Config{Dir: t.TempDir(), Log: logger, open: func(path string) (storage, error) {
-			dir, err := files.Open(path)
+			dir, err := files.OpenWith(path, files.Options{Disk: osdisk.Disk{}})
 			return filledDisk{dir, t, &full}, err
 		}})
 

@@ -4,8 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"math"
-	"os"
 	"path/filepath"
 	"runtime"
 	"sync"
@@ -28,7 +28,7 @@ type storage interface {
 	InsertCheckpoint(wal.Encoded) error
 	Trim(number uint64) error
 	SaveSnapshot(save func(io.Writer) (name string, err error)) error
-	OpenSnapshot(name string) (*os.File, error)
+	OpenSnapshot(name string) (files.File, error)
 	RemoveSnapshots(newest string, others ...string) error
 	WriteFile(name string, data []byte) error
 	Free() int64
@@ -47,7 +47,7 @@ func (nopStorage) Sync() error                             { return nil }
 func (nopStorage) Mark(files.Marker) error                 { return nil }
 func (nopStorage) InsertCheckpoint(wal.Encoded) error      { return nil }
 func (nopStorage) Trim(uint64) error                       { return nil }
-func (nopStorage) OpenSnapshot(string) (*os.File, error)   { return nil, os.ErrNotExist }
+func (nopStorage) OpenSnapshot(string) (files.File, error) { return nil, fs.ErrNotExist }
 func (nopStorage) RemoveSnapshots(string, ...string) error { return nil }
 func (nopStorage) WriteFile(string, []byte) error          { return nil }
 func (nopStorage) Free() int64                             { return math.MaxInt64 }
@@ -83,7 +83,7 @@ func removeSnapshotsUpTo(from storage, index raft.Index, keep ...string) error {
 // recoverReplica is replica.Open on a log and the snapshots of a storage. It leaves no file open, because Windows and
 // OPFS could then not remove it.
 func recoverReplica(c replica.Config, log files.Log, s storage) (*replica.Replica, replica.OpenReport, error) {
-	var opened []*os.File
+	var opened []files.File
 	defer func() {
 		for _, file := range opened {
 			_ = file.Close() // read-only
@@ -103,7 +103,7 @@ func recoverReplica(c replica.Config, log files.Log, s storage) (*replica.Replic
 
 // checksumInBackground prepares a snapshot's file of the given size for replica.LoadSnapshot. If there is a second CPU,
 // it computes the checksum there. Closing the file stops that.
-func checksumInBackground(file *os.File, size uint64) io.Reader {
+func checksumInBackground(file files.File, size uint64) io.Reader {
 	if runtime.GOMAXPROCS(0) == 1 {
 		return file
 	}
@@ -179,6 +179,9 @@ func (n *Node) addLaterRecords(records []wal.Encoded) []wal.Encoded {
 
 // supervise runs job, and reports whether it succeeded. If it fails, the node stops. If it stalls, watchdog fires.
 func (n *Node) supervise(watchdog *time.Timer, job func() error) bool {
+	n.logMu.Lock()
+	defer n.logMu.Unlock()
+
 	began := max(1, time.Since(n.startTime)) // 0 would mean idle
 	n.storageBusySince.Store(int64(began))
 	watchdog.Reset(n.stallTime())

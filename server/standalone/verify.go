@@ -15,6 +15,7 @@ import (
 	"github.com/castaway-kv/castaway/replica"
 	"github.com/castaway-kv/castaway/replica/wal"
 	"github.com/castaway-kv/castaway/server/internal/files"
+	"github.com/castaway-kv/castaway/server/internal/files/osdisk"
 )
 
 // Report mirrors server.Report, which documents the fields.
@@ -30,7 +31,7 @@ type Report struct {
 
 // Verify implements server.Verify.
 func Verify(path string) (Report, error) {
-	dir, err := files.OpenOffline(path, nil)
+	dir, err := files.OpenOffline(path, osdisk.Disk{}, nil)
 	if err != nil {
 		return Report{}, err
 	}

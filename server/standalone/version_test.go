@@ -19,6 +19,7 @@ import (
 	"github.com/castaway-kv/castaway/replica"
 	"github.com/castaway-kv/castaway/replica/wal"
 	"github.com/castaway-kv/castaway/server/internal/files"
+	"github.com/castaway-kv/castaway/server/internal/files/osdisk"
 )
 
 // snapshotHeaders are the beginnings of a snapshot's two streams. The format version follows each.
@@ -46,7 +47,7 @@ func writeStore(t *testing.T, dir string, snapshot []byte, entries ...raft.Entry
 	identity := newIdentity()
 	writer := wal.NewWriter(identity.checksum())
 
-	d, err := files.Open(dir)
+	d, err := files.OpenWith(dir, files.Options{Disk: osdisk.Disk{}})
 	if err != nil {
 		t.Fatal(err)
 	}
