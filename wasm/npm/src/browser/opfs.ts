@@ -1,24 +1,14 @@
-// The calls of Node's `fs` that Go's os package makes for a data directory, on the origin private file system.
-import { withCallback } from "../callback.ts";
+// The module's file operations on the origin private file system.
 import { type Deferred, deferred } from "../deferred.ts";
+import { diskOf, FileError, type Files, type Purpose, SNAPSHOT_IN_PROGRESS, type Soon, then } from "../disk.ts";
 import { errorName, isQuotaError, mayLackSpace } from "./errors.ts";
 import { type AccessHandle, type FileHandle, fileHandle, openAccess, whenClosed } from "./handles.ts";
 import { Reserve } from "./reserve.ts";
 
-const constants = {
-  O_WRONLY: 1,
-  O_RDWR: 2,
-  O_CREAT: 64,
-  O_EXCL: 128,
-  O_TRUNC: 512,
-  O_APPEND: 1024,
-  O_DIRECTORY: 65536,
-};
+/** The data directory, which is beside the lock and the reserve. */
+const DATA = "data";
 
-/** The file to which the node writes a snapshot, as in SaveSnapshot in server/internal/files. */
-export const SNAPSHOT_IN_PROGRESS = "/snapshot/own.part";
-
-// An entry has no handle if it was created after `Files` began to discard changes.
+// An entry has no handle if it was created after `OriginFiles` began to discard changes.
 interface Directory {
   kind: "directory";
   handle: FileSystemDirectoryHandle | undefined;
@@ -36,32 +26,18 @@ interface File {
 type Entry = Directory | File;
 
 interface Descriptor {
-  entry: Entry;
-  access: AccessHandle | undefined;
-  position: number;
-  appends: boolean;
+  entry: File;
+  access: AccessHandle;
 }
 
 interface OpenSnapshot {
-  fd: number;
+  file: number;
   closed: Deferred<void>;
 }
 
 interface Hooks {
-  /** Is called after a file was flushed. It can return a promise to delay the end of the sync. */
-  afterFlush(): Promise<void> | undefined;
   /** Is called when space appears while changes are being discarded. Only a new node can write again. */
   onSpace(): void;
-}
-
-/** An error that Go maps to an errno. */
-class SystemError extends Error {
-  readonly code: string;
-
-  constructor(code: string) {
-    super(code);
-    this.code = code;
-  }
 }
 
 /**
@@ -71,12 +47,13 @@ class SystemError extends Error {
  * If even the reserve can't make space for the few writes of a start, all changes from then on are discarded, which
  * leaves the files as after a crash. The node is told that nothing is free, so it serves reads and refuses all writes.
  */
-class Files {
-  readonly #root: Directory;
+class OriginFiles implements Files {
+  #root: Directory;
+  /** Is pending while `#root` is read again. */
+  #reading: Promise<unknown> | undefined;
   readonly #reserve: Reserve;
   readonly #hooks: Hooks;
   readonly #descriptors = new Map<number, Descriptor>();
-  #lastDescriptor = 2;
   #snapshot: OpenSnapshot | undefined;
   #state: "starting" | "serving" | "discarding" = "starting";
 
@@ -86,118 +63,124 @@ class Files {
     this.#reserve = reserve;
   }
 
+  /** Must be called before another node opens the store, once the previous one has closed it. */
+  beginStart(): void {
+    if (this.#state === "discarding") {
+      this.#reading = readTree(this.#root.handle as FileSystemDirectoryHandle).then((root) => {
+        this.#root = root;
+      });
+    }
+    this.#state = "starting";
+  }
+
   /** Must be called before the node gets requests. From then on a lack of space is an error. */
   endStart(): void {
     if (this.#state === "starting") this.#state = "serving";
+    this.#reserve.fillSoon();
   }
 
-  statfs() {
-    let bavail = this.#reserve.freeBytes();
-    if (this.#state === "discarding") {
-      if (bavail > 0) this.#hooks.onSpace();
-      bavail = 0;
-    }
-    return { bsize: 1, blocks: bavail === Infinity ? 0 : Infinity, bavail }; // no blocks mean that it is unknown
+  /** Returns the bytes in the data directory. */
+  async storeSize(): Promise<number> {
+    await this.#reading;
+    const data = this.#root.entries.get(DATA);
+    return data ? sizeOf(data) : 0;
   }
 
-  async open(path: string, flags: number): Promise<number> {
-    const entry = flags & constants.O_CREAT ? await this.#create(path, flags) : this.#find(path);
-    if (entry.kind === "file" && flags & constants.O_DIRECTORY) throw new SystemError("ENOTDIR");
-    if (entry.kind === "directory" && flags & (constants.O_WRONLY | constants.O_RDWR)) {
-      throw new SystemError("EISDIR");
-    }
-    const access = entry.kind === "file" ? await acquire(entry, this.#reserve) : undefined;
-    const fd = ++this.#lastDescriptor;
-    this.#descriptors.set(fd, { entry, access, position: 0, appends: (flags & constants.O_APPEND) !== 0 });
-    if (path.endsWith(SNAPSHOT_IN_PROGRESS)) this.#snapshot = { fd, closed: deferred() };
+  /** This is a node's first operation. */
+  traits() {
+    return then(this.#reading, () => ({ inBrowser: true, keepsOpenFiles: true, hasBallast: false }));
+  }
+
+  /** The worker holds the lock. */
+  lock(): void {}
+
+  free(): Soon<number> {
+    return then(this.#reserve.freeBytes(), (bytes) => {
+      if (this.#state !== "discarding") return bytes;
+      if (bytes > 0) this.#hooks.onSpace();
+      return 0;
+    });
+  }
+
+  async open(file: number, path: string, purpose: Purpose): Promise<void> {
+    const entry = purpose === "create" ? await this.#create(path) : this.#find(path);
+    if (entry.kind === "directory") throw new FileError("EISDIR");
+    const access = await acquire(entry, this.#reserve);
+    this.#descriptors.set(file, { entry, access });
+    if (path.endsWith(SNAPSHOT_IN_PROGRESS)) this.#snapshot = { file, closed: deferred() };
 
     try {
-      if (flags & constants.O_TRUNC && access?.getSize()) await this.ftruncate(fd, 0);
+      if (purpose === "create" && access.getSize() > 0) await this.truncate(file, 0);
     } catch (error) {
-      this.close(fd);
+      this.close(file);
       throw error;
     }
-    return fd;
   }
 
-  close(fd: number): void {
-    const { entry, access } = this.#descriptor(fd);
-    this.#descriptors.delete(fd);
-    if (this.#snapshot?.fd === fd) {
+  close(file: number): void {
+    const descriptor = this.#descriptors.get(file);
+    this.#descriptors.delete(file);
+    if (this.#snapshot?.file === file) {
       this.#snapshot.closed.resolve();
       this.#snapshot = undefined;
     }
 
-    if (entry.kind === "file" && --entry.numDescriptors === 0) {
-      entry.access = undefined;
-      access?.close();
+    if (descriptor && --descriptor.entry.numDescriptors === 0) {
+      descriptor.entry.access = undefined;
+      descriptor.access.close();
     }
   }
 
-  read(fd: number, buffer: Uint8Array, offset: number, length: number, at: number | null): number {
-    const descriptor = this.#descriptor(fd);
-    const n = this.#access(fd).read(buffer.subarray(offset, offset + length), {
-      at: at ?? descriptor.position,
-    });
-    if (at === null) descriptor.position += n;
-    return n;
+  size(file: number): number {
+    return this.#access(file).getSize();
   }
 
-  write(fd: number, buffer: Uint8Array, offset: number, length: number, at: number | null) {
-    const descriptor = this.#descriptor(fd);
-    const access = this.#access(fd);
-    const start = descriptor.appends ? access.getSize() : (at ?? descriptor.position);
-    if (at === null) descriptor.position = start + length;
-    const written = this.#change(fd, () => {
+  read(file: number, buffer: Uint8Array, at: number): number {
+    return this.#access(file).read(buffer, { at });
+  }
+
+  write(file: number, data: Uint8Array, at: number): Soon<void> {
+    let bytes = data;
+    this.#reserve.noteWrite(data.length);
+    const retried = this.#change(file, () => {
       // Firefox reports a full quota as a short write.
-      if (access.write(buffer.subarray(offset, offset + length), { at: start }) !== length) {
+      if (this.#access(file).write(bytes, { at }) !== bytes.length) {
         throw new DOMException("short write", "QuotaExceededError");
       }
     });
-    return written ? written.then(() => length) : length;
+    if (retried) bytes = data.slice();
+    return retried;
   }
 
-  /** Browsers can't sync a directory. */
-  fsync(fd: number): Promise<void> | undefined {
-    const { access } = this.#descriptor(fd);
-    access?.flush();
-    return access && this.#hooks.afterFlush();
+  sync(file: number): void {
+    this.#access(file).flush();
   }
 
-  ftruncate(fd: number, size: number) {
-    return this.#change(fd, () => this.#access(fd).truncate(size));
+  truncate(file: number, size: number) {
+    return this.#change(file, () => this.#access(file).truncate(size));
   }
 
-  async truncate(path: string, size: number): Promise<void> {
-    const fd = await this.open(path, constants.O_WRONLY);
+  allocate(file: number, size: number): Soon<void> {
     try {
-      await this.ftruncate(fd, size);
-    } finally {
-      this.close(fd);
+      return this.truncate(file, size)?.catch(() => {});
+    } catch {
+      // Flushes are just slower.
     }
   }
 
-  fstat(fd: number) {
-    const { entry, access } = this.#descriptor(fd);
-    return stats(entry, access?.getSize() ?? 0);
-  }
-
-  async stat(path: string) {
+  stat(path: string) {
     const entry = this.#find(path);
-    if (entry.kind === "directory") return stats(entry, 0);
-    return stats(
-      entry,
-      entry.access ? (await entry.access).getSize() : ((await entry.handle?.getFile())?.size ?? 0),
-    );
+    if (entry.kind === "directory") return { size: 0, mode: 0o40700, dev: 0, ino: 0 };
+    return sizeOf(entry).then((size) => ({ size, mode: 0o100600, dev: 0, ino: 0 }));
   }
 
-  readdir(path: string): string[] {
+  list(path: string): string[] {
     return [...asDirectory(this.#find(path)).entries.keys()];
   }
 
   async mkdir(path: string): Promise<void> {
     const [parent, name] = this.#locate(path);
-    if (parent.entries.has(name)) throw new SystemError("EEXIST");
+    if (parent.entries.has(name)) throw new FileError("EEXIST");
     const handle = await this.#changeNames(() => parent.handle?.getDirectoryHandle(name, { create: true }));
     parent.entries.set(name, { kind: "directory", handle, entries: new Map() });
   }
@@ -205,7 +188,7 @@ class Files {
   /** Renames a file, and replaces any that has the new name. Neither may be open. */
   async rename(from: string, to: string): Promise<void> {
     const entry = this.#find(from);
-    if (entry.kind === "directory") throw new SystemError("ENOSYS");
+    if (entry.kind === "directory") throw new FileError("EISDIR");
     const [oldParent, oldName] = this.#locate(from);
     const [parent, name] = this.#locate(to);
     await this.#changeNames(() =>
@@ -215,30 +198,31 @@ class Files {
     parent.entries.set(name, entry);
   }
 
-  /** Removes a file, which may not be open. */
-  async unlink(path: string): Promise<void> {
+  /** Removes an empty directory or a file, which may not be open. */
+  async remove(path: string): Promise<void> {
     const entry = this.#find(path);
-    if (entry.kind === "directory") throw new SystemError("EISDIR");
-    if (entry.access) throw new SystemError("EBUSY");
-    await this.#remove(path);
-    await this.#reserve.refill();
-  }
+    if (entry.kind === "directory" && entry.entries.size > 0) throw new FileError("ENOTEMPTY");
+    if (entry.kind === "file" && entry.access) throw new FileError("EBUSY");
 
-  async rmdir(path: string): Promise<void> {
-    if (asDirectory(this.#find(path)).entries.size > 0) throw new SystemError("ENOTEMPTY");
-    await this.#remove(path);
-  }
-
-  async #remove(path: string): Promise<void> {
     const [parent, name] = this.#locate(path);
     await this.#changeNames(() => whenClosed(async () => parent.handle?.removeEntry(name)));
     parent.entries.delete(name);
+    if (entry.kind === "file") await this.#reserve.refill();
   }
 
-  async #create(path: string, flags: number): Promise<Entry> {
+  sleep(milliseconds: number): Promise<void> {
+    return new Promise((resolve) => setTimeout(resolve, milliseconds));
+  }
+
+  explain(error: unknown): FileError {
+    if (error instanceof FileError) return error;
+    if (isQuotaError(error)) return new FileError("ENOSPC");
+    return new FileError(errorName(error) === "NotFoundError" ? "ENOENT" : "EIO", String(error));
+  }
+
+  async #create(path: string): Promise<Entry> {
     const [parent, name] = this.#locate(path);
     let entry = parent.entries.get(name);
-    if (entry && flags & constants.O_EXCL) throw new SystemError("EEXIST");
     if (!entry) {
       const handle = await this.#changeNames(() => parent.handle && fileHandle(parent.handle, name));
       entry = { kind: "file", handle, numDescriptors: 0 };
@@ -248,14 +232,14 @@ class Files {
   }
 
   /** Changes a file, with space from the reserve if necessary. It returns undefined if there's nothing to wait for. */
-  #change(fd: number, operation: () => void): Promise<void> | undefined {
+  #change(file: number, operation: () => void): Promise<void> | undefined {
     if (this.#state === "discarding") return undefined;
     try {
       operation();
       return undefined;
     } catch (error) {
       if (!mayLackSpace(error)) throw error;
-      return this.#withReserve(operation, fd);
+      return this.#withReserve(operation, file);
     }
   }
 
@@ -269,13 +253,13 @@ class Files {
   }
 
   /**
-   * Runs an operation with space from the reserve. `fd` is the descriptor that it changes, if any.
+   * Runs an operation with space from the reserve. `file` is the one that it changes, if any.
    *
    * The node stops a snapshot before it takes the log's space. But Chromium doubles the space of an open file as it
    * grows, so one small write to a snapshot can use up the whole reserve. Closing the file returns the excess, so other
    * operations wait for that instead of failing, which would stop the node.
    */
-  async #withReserve<T>(operation: () => T | Promise<T>, fd?: number): Promise<T | undefined> {
+  async #withReserve<T>(operation: () => T | Promise<T>, file?: number): Promise<T | undefined> {
     let snapshot: OpenSnapshot | undefined;
     try {
       return await this.#reserve.retry(() => {
@@ -283,9 +267,9 @@ class Files {
         return operation();
       });
     } catch (error) {
-      if (isQuotaError(error) && snapshot && snapshot.fd !== fd) {
+      if (isQuotaError(error) && snapshot && snapshot.file !== file) {
         await snapshot.closed.promise;
-        return this.#withReserve(operation, fd);
+        return this.#withReserve(operation, file);
       }
 
       if (!isQuotaError(error) || this.#state === "serving") throw error;
@@ -298,7 +282,7 @@ class Files {
     let entry: Entry | undefined = this.#root;
     for (const name of path.split("/")) {
       if (name !== "") entry = asDirectory(entry).entries.get(name);
-      if (!entry) throw new SystemError("ENOENT");
+      if (!entry) throw new FileError("ENOENT");
     }
     return entry;
   }
@@ -309,21 +293,15 @@ class Files {
     return [asDirectory(this.#find(path.slice(0, start))), path.slice(start)];
   }
 
-  #descriptor(fd: number): Descriptor {
-    const descriptor = this.#descriptors.get(fd);
-    if (!descriptor) throw new SystemError("EBADF");
-    return descriptor;
-  }
-
-  #access(fd: number): AccessHandle {
-    const { access } = this.#descriptor(fd);
-    if (!access) throw new SystemError("EISDIR");
-    return access;
+  #access(file: number): AccessHandle {
+    const descriptor = this.#descriptors.get(file);
+    if (!descriptor) throw new FileError("EIO", "the file is closed");
+    return descriptor.access;
   }
 }
 
 function asDirectory(entry: Entry): Directory {
-  if (entry.kind !== "directory") throw new SystemError("ENOTDIR");
+  if (entry.kind !== "directory") throw new FileError("ENOTDIR");
   return entry;
 }
 
@@ -353,16 +331,12 @@ async function acquire(file: File, reserve: Reserve): Promise<AccessHandle> {
   }
 }
 
-/** Returns the fields of Node's `fs.Stats`, all of which Go reads. */
-function stats(entry: Entry, size: number) {
-  const isDirectory = entry.kind === "directory";
-  return {
-    ...{ dev: 0, ino: 0, nlink: 1, uid: 0, gid: 0, rdev: 0, blksize: 4096, blocks: 0 },
-    ...{ atimeMs: 0, mtimeMs: 0, ctimeMs: 0 },
-    mode: isDirectory ? 0o40700 : 0o100600,
-    size,
-    isDirectory: () => isDirectory,
-  };
+async function sizeOf(entry: Entry): Promise<number> {
+  if (entry.kind === "directory") {
+    const sizes = await Promise.all([...entry.entries.values()].map(sizeOf));
+    return sizes.reduce((sum, size) => sum + size, 0);
+  }
+  return entry.access ? (await entry.access).getSize() : ((await entry.handle?.getFile())?.size ?? 0);
 }
 
 async function readTree(handle: FileSystemDirectoryHandle): Promise<Directory> {
@@ -377,26 +351,21 @@ async function readTree(handle: FileSystemDirectoryHandle): Promise<Directory> {
   return { kind: "directory", handle, entries };
 }
 
-/** Converts an error to one with a code that Go knows. It panics on any other. */
-function toSystemError(error: unknown): SystemError {
-  if (error instanceof SystemError) return error;
-  if (isQuotaError(error)) return new SystemError("ENOSPC");
-  if (errorName(error) === "NotFoundError") return new SystemError("ENOENT");
-  console.error("castaway: the browser's file system failed:", error); // an errno can't carry the reason
-  return new SystemError("EIO");
+/** Opens the files in a directory. `lock` is the open file that locks it. */
+export async function openFiles(root: FileSystemDirectoryHandle, lock: AccessHandle, hooks: Hooks) {
+  const tree = await readTree(root);
+  const reserve = new Reserve(root, lock);
+  if (tree.entries.has(DATA)) await reserve.refill(); // the start might need it
+  return new OriginFiles(tree, reserve, hooks);
 }
 
-/** Returns `fs`, an object like Node's, whose root is a directory. `lock` is the open file that locks it. */
+/** Is like `openFiles`, but returns the disk for a module, on which the data directory is /data. */
 export async function openFileSystem(root: FileSystemDirectoryHandle, lock: AccessHandle, hooks: Hooks) {
-  const [tree, reserve] = await Promise.all([readTree(root), Reserve.open(root, lock)]);
-  const files = new Files(tree, reserve, hooks);
-  const names = [
-    ...(["open", "close", "read", "write", "fsync", "ftruncate", "truncate", "fstat", "stat"] as const),
-    ...(["readdir", "mkdir", "rename", "unlink", "rmdir"] as const),
-  ];
-  const calls = Object.fromEntries(
-    names.map((name) => [name, withCallback(files[name].bind(files), toSystemError)]),
-  );
-  const fs = { ...calls, lstat: calls.stat, statfsSync: () => files.statfs(), constants };
-  return { fs, endStart: () => files.endStart() };
+  const files = await openFiles(root, lock, hooks);
+  return {
+    disk: diskOf(files),
+    beginStart: () => files.beginStart(),
+    endStart: () => files.endStart(),
+    size: () => files.storeSize(),
+  };
 }

@@ -1,3 +1,4 @@
+import type { Soon } from "../disk.ts";
 import { mayLackSpace } from "./errors.ts";
 import { type AccessHandle, fileHandle, openAccess, whenClosed } from "./handles.ts";
 
@@ -24,6 +25,10 @@ const PROBE_BYTES = 16 << 10;
 /** How often an incomplete reserve tries to grow, in case the origin's other data has shrunk. */
 const REFILL_INTERVAL_MS = 1000;
 
+/** A new store gets its reserve this long after its start, or after this many bytes, so that its first writes don't wait. */
+const FIRST_FILL_MS = 100;
+const FIRST_FILL_BYTES = 64 << 10;
+
 /**
  * Space that the store sets aside, both on the disk and in the origin's quota.
  *
@@ -48,21 +53,33 @@ export class Reserve {
   /** Changes run one after another, so that a refill can't take the space that was released for a write. */
   #lastChange: Promise<unknown> = Promise.resolve();
   #nextRefill = 0;
+  /** The first call of `refill`, and whether it has ended. */
+  #firstFill: Promise<unknown> | undefined;
+  #isMeasured = false;
+  #bytesWritten = 0;
 
-  private constructor(directory: FileSystemDirectoryHandle, spare: AccessHandle) {
+  /** Returns a reserve that is empty until `refill` has found or filled its blocks. It overwrites `spare`. */
+  constructor(directory: FileSystemDirectoryHandle, spare: AccessHandle) {
     this.#directory = directory;
     this.#spare = spare;
   }
 
-  /** Finds the blocks in a directory and adds as many of the missing ones as fit. It overwrites `spare`. */
-  static async open(directory: FileSystemDirectoryHandle, spare: AccessHandle): Promise<Reserve> {
-    const reserve = new Reserve(directory, spare);
-    await reserve.refill();
-    return reserve;
+  /** Fills the reserve of a new store in a moment. */
+  fillSoon(): void {
+    setTimeout(() => this.#firstFill ?? this.refill(), FIRST_FILL_MS);
+  }
+
+  noteWrite(bytes: number): void {
+    this.#bytesWritten += bytes;
   }
 
   /** Returns the bytes that can be written, or Infinity if space has not run short. */
-  freeBytes(): number {
+  freeBytes(): Soon<number> {
+    if (!this.#isMeasured) {
+      if (!this.#firstFill && this.#bytesWritten < FIRST_FILL_BYTES) return Infinity;
+      return (this.#firstFill ?? this.refill()).then(() => this.freeBytes());
+    }
+
     if (performance.now() >= this.#nextRefill) {
       this.retry(() => this.#directory.keys().next()).catch(() => {}); // this checks Chromium's index
       void this.refill();
@@ -109,19 +126,24 @@ export class Reserve {
   /** Adds as many of the missing blocks as fit. It never fails. */
   refill(): Promise<unknown> {
     this.#nextRefill = performance.now() + REFILL_INTERVAL_MS;
-    return this.#change(async () => {
-      if (this.#blocks.size === MAX_BLOCKS) return;
-      const names = Array.from({ length: MAX_BLOCKS }, (_, i) => `reserve-${i}`);
-      const missing = names.filter((name) => !this.#blocks.has(name));
+    const filled = this.#change(() => this.#addBlocks());
+    this.#firstFill ??= filled;
+    return filled;
+  }
 
-      // Filling a block might use up the disk for a moment, so the browser must be done creating files by then.
-      const files = await Promise.all(missing.map((name) => this.#openBlock(name)));
-      fill(this.#spare, SPARE_BYTES);
-      for (const [i, file] of files.entries()) {
-        if (file && fill(file, BLOCK_BYTES)) this.#blocks.add(missing[i] as string);
-        file?.close();
-      }
-    });
+  async #addBlocks(): Promise<void> {
+    if (this.#blocks.size === MAX_BLOCKS) return;
+    const names = Array.from({ length: MAX_BLOCKS }, (_, i) => `reserve-${i}`);
+    const missing = names.filter((name) => !this.#blocks.has(name));
+
+    // Filling a block might use up the disk for a moment, so the browser must be done creating files by then.
+    const files = await Promise.all(missing.map((name) => this.#openBlock(name)));
+    fill(this.#spare, SPARE_BYTES);
+    for (const [i, file] of files.entries()) {
+      if (file && fill(file, BLOCK_BYTES)) this.#blocks.add(missing[i] as string);
+      file?.close();
+    }
+    this.#isMeasured = true;
   }
 
   #openBlock(name: string): Promise<AccessHandle | undefined> {

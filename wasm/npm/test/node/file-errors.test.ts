@@ -4,7 +4,7 @@ import { constants, tmpdir } from "node:os";
 import path from "node:path";
 import { getSystemErrorMap } from "node:util";
 import { afterAll, afterEach, expect, test, vi } from "vitest";
-import { SNAPSHOT_IN_PROGRESS } from "../../src/browser/opfs.ts";
+import { SNAPSHOT_IN_PROGRESS } from "../../src/disk.ts";
 import { NoSpaceError, open } from "../../src/node/index.ts";
 
 const root = fs.mkdtempSync(path.join(tmpdir(), "castaway-errors-"));
@@ -42,7 +42,6 @@ test("no error code of Node crashes the module, and an unusual one keeps its mes
   const messages = new Map<string, string>();
   const mkdir = vi.spyOn(fs, "mkdir");
   for (const [errno, [code]] of getSystemErrorMap()) {
-    if (code === "EINTR") continue; // Go retries an interrupted call until it succeeds
     mkdir.mockImplementation(() => {
       throw failure(code, errno);
     });
