@@ -86,14 +86,7 @@ func (d *Dir) write(records []wal.Encoded, size int64) (err error) {
 
 	switch {
 	case v.size >= SegmentSize:
-		if v.library != nil { // it has synced the file
-			err = v.file.Close()
-		} else {
-			err = v.file.SyncAndClose()
-		}
-		if v.file = nil; err == nil {
-			err = d.startFile()
-		}
+		return d.nextFile()
 	// On FAT file systems, a file only gets its lasting identity with its first bytes.
 	case wasEmpty && !d.traits.KeepsOpenFiles:
 		if err = v.file.Flush(); err == nil {
@@ -101,6 +94,26 @@ func (d *Dir) write(records []wal.Encoded, size int64) (err error) {
 		}
 	}
 	return err
+}
+
+// nextFile makes the full file durable, and starts the next one.
+func (d *Dir) nextFile() (err error) {
+	v := &d.log
+	if v.library != nil { // it has synced the file
+		err = v.file.Close()
+	} else {
+		err = v.file.SyncAndClose()
+	}
+	v.file = nil
+
+	// If a crash took this file but left records in the next one, they would look like damage.
+	if err == nil && v.hasNewName {
+		err = d.disk.SyncDir(v.path)
+	}
+	if err != nil {
+		return err
+	}
+	return d.startFile()
 }
 
 func (v *volumeLog) writeRecords(records []wal.Encoded) error {

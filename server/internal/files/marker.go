@@ -64,7 +64,10 @@ func (f *Folder) readMarkerFile(path string) (Marker, error) {
 	if err != nil {
 		return Marker{}, err
 	}
+	return decodeMarker(data)
+}
 
+func decodeMarker(data []byte) (Marker, error) {
 	o := ParseObject(data)
 	m := Marker{
 		Record: o.Uint("record"), RecordCRC: o.Uint32("record_crc"), Volume: o.Uint("volume"),
@@ -83,7 +86,16 @@ func (d *Dir) keepMarker() error {
 	if !d.isMissing(path) {
 		return nil
 	}
-	return d.edit(path+partSuffix, func(file Writer) error { return d.publish(file, path+partSuffix, path) })
+
+	part := path + partSuffix
+	data, err := d.disk.ReadFile(part, nil)
+	if err == nil {
+		err = d.rewrite(part, data) // its sync may have failed
+	}
+	if err != nil {
+		return err
+	}
+	return d.edit(part, func(file Writer) error { return d.publish(file, part, path) })
 }
 
 // Mark durably notes that the log must contain m.Record, which the caller has synced. The caller need not set m.Volume.

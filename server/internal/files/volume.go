@@ -90,7 +90,7 @@ func (d *Dir) syncLoaded(l *Log) error {
 }
 
 // rewrite overwrites a file with its own contents. After a failed sync, the kernel may mark the pages clean without
-// having written them, so that another sync succeeds and does nothing. Only the last file can be in that state,
+// having written them, so that another sync succeeds and does nothing. Only the log's last file can be in that state,
 // because nothing is written after a failed sync.
 func (d *Dir) rewrite(path string, data []byte) error {
 	return d.edit(path, func(file Writer) error {

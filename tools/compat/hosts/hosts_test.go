@@ -133,18 +133,16 @@ func TestHosts(t *testing.T) {
 	})
 
 	t.Run("a second opener is refused", func(t *testing.T) {
-		for _, first := range []host{native, node} {
-			dir := t.TempDir()
-			holder := first.hold(t, dir, "-prefix", "first")
-			if err := holder.Process.Signal(syscall.SIGSTOP); err != nil { // a slow holder keeps its lock
-				t.Fatal(err)
-			}
-			native.expectRefusal(t, server.ErrLocked, dir, "-allow-unlocked")
-			node.expectRefusal(t, server.ErrLocked, dir, "-allow-unlocked")
-			wasi.expectRefusal(t, server.ErrNoLock, dir)
-			kill(holder)
-			node.expect(t, "10 keys\n", dir, "-prefix", "second")
+		dir := t.TempDir()
+		holder := native.hold(t, dir, "-prefix", "first")
+		if err := holder.Process.Signal(syscall.SIGSTOP); err != nil { // a slow holder keeps its lock
+			t.Fatal(err)
 		}
+		native.expectRefusal(t, server.ErrLocked, dir, "-allow-unlocked")
+		node.expectRefusal(t, server.ErrNoLock, dir)
+		wasi.expectRefusal(t, server.ErrNoLock, dir)
+		kill(holder)
+		native.expect(t, "10 keys\n", dir, "-prefix", "second")
 	})
 
 	t.Run("a WASI program needs only its directory", func(t *testing.T) {
@@ -154,14 +152,16 @@ func TestHosts(t *testing.T) {
 		wasi.expectRefusal(t, errors.New("has not granted access to /other/store"), dir, "-dir", "/other/store")
 	})
 
-	t.Run("the host of a WASI program can lock for it", func(t *testing.T) {
+	t.Run("the host of a program in WebAssembly can lock for it", func(t *testing.T) {
 		if _, err := exec.LookPath("flock"); err != nil {
 			t.Skip(err)
 		}
-		dir := t.TempDir()
-		holder := append(host{"flock", "--nonblock", "--no-fork", dir + "/lock"}, wasi...).hold(t, dir, "-allow-unlocked")
-		defer kill(holder)
-		native.expectRefusal(t, server.ErrLocked, dir)
-		node.expectRefusal(t, server.ErrLocked, dir)
+		for _, h := range []host{node, wasi} {
+			dir := t.TempDir()
+			locking := append(host{"flock", "--nonblock", "--no-fork", dir + "/lock"}, h...)
+			holder := locking.hold(t, dir, "-allow-unlocked")
+			native.expectRefusal(t, server.ErrLocked, dir)
+			kill(holder)
+		}
 	})
 }
