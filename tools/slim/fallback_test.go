@@ -98,7 +98,9 @@ func TestDamagedTables(t *testing.T) {
 			for _, value := range []uint32{0, 1 << 20, 1<<32 - 1} {
 				damaged := memory(bytes.Clone(whole))
 				binary.LittleEndian.PutUint32(damaged[place+offset:], value)
-				_, _ = stripTraceData(damaged)
+				if table, err := stripTraceData(damaged); err == nil {
+					_, _ = table.removeIndex()
+				}
 			}
 		}
 	}

@@ -73,6 +73,7 @@ func TestLayout(t *testing.T) {
 		"moduledata.epclntab":     {moduleGoFunc + 8, module["epclntab"]},
 		"size of inlinedCall":     {inlinedCallSize, layoutOf(t, runtime, "inlinedCall")["size"]},
 		"size of findfuncbucket":  {bucketSize, layoutOf(t, runtime, "findfuncbucket")["size"]},
+		"size of functab":         {indexEntrySize, layoutOf(t, runtime, "functab")["size"]},
 		"FuncTabBucketSize":       {1 << 16 / bucketsPerFunction, number("FuncTabBucketSize")},
 		"PCDATA_StackMapIndex":    {stackMapIndex, number("PCDATA_StackMapIndex")},
 		"PCDATA_InlTreeIndex":     {inlTreeIndex, number("PCDATA_InlTreeIndex")},

@@ -117,15 +117,21 @@ func shrinkData(section []byte) (shrunk, start []byte, err error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	functions, err := stripTraceData(m)
+	t, err := stripTraceData(m)
 	if err != nil {
 		return nil, nil, err
 	}
-	start, err = m.removeBuckets(functions)
+	buckets, err := m.removeBuckets(t.total)
 	if err != nil {
 		return nil, nil, err
 	}
-	return m.encode(), start, nil
+	index, err := t.removeIndex()
+	if err != nil {
+		return nil, nil, err
+	}
+
+	const locals, end = "\x01\x02\x7f", "\x0b" // (local $i i32) (local $at i32)
+	return m.encode(), []byte(locals + buckets + index + end), nil
 }
 
 // readData decodes the segments of a WebAssembly data section into one contiguous memory image.

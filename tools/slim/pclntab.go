@@ -33,13 +33,18 @@ const (
 // funcTable is a mutable view of the Go runtime's function table (pclntab) in the module's memory image.
 type funcTable struct {
 	b []byte
+	// address is where b begins in memory.
+	address int
 	// These fields are the offsets in b of the Go runtime's funcnametab, cutab, filetab, pctab and pclntable.
 	names, units, files, values, functions int
 	// total is the number of functions in the table.
 	total int
-	// stripped replaces b[:functions] in the end. It has only the header, and gets the names and pc-value tables
-	// that the runtime needs.
+	// stripped replaces b[:functions] in the end. It has only the header, and gets the names that the runtime
+	// needs, and then packed.
 	stripped []byte
+	// packed holds the pc-value tables that are kept, without gaps. moved maps their old offsets to those in packed.
+	packed []byte
+	moved  map[int]int
 	// data holds the Go runtime's per-function metadata (funcdata), which is stored outside the pclntab.
 	data []byte
 	// dropped maps the offset of each funcdata record that only stack traces use to its size.
@@ -49,18 +54,19 @@ type funcTable struct {
 }
 
 // stripTraceData zeroes the file names, line numbers, inline trees and function names in the pclntab in m. It keeps
-// the frame sizes and pointer maps, which the runtime needs to scan and move stacks. It returns the function count.
-func stripTraceData(m memory) (functions int, err error) {
+// the frame sizes and pointer maps, which the runtime needs to scan and move stacks.
+func stripTraceData(m memory) (*funcTable, error) {
 	at := bytes.Index(m, []byte(tableMagic))
 	if at < 0 {
-		return 0, errors.New("this version of Go writes an unknown function table format")
+		return nil, errors.New("this version of Go writes an unknown function table format")
 	}
 	t, err := readFuncTable(m[at:])
 	if err != nil {
-		return 0, err
+		return nil, err
 	}
+	t.address = at
 	if t.data, err = m.funcData(at); err != nil {
-		return 0, err
+		return nil, err
 	}
 
 	// Build a zeroed copy of the tables, into which stripFunc copies what must be kept.
@@ -68,12 +74,13 @@ func stripTraceData(m memory) (functions int, err error) {
 	copy(t.stripped, t.b[:t.names])
 	for i := range t.total {
 		if err := t.stripFunc(i); err != nil {
-			return 0, err
+			return nil, err
 		}
 	}
+	copy(t.stripped[t.values:], t.packed)
 	copy(t.b, t.stripped)
 	t.clearData()
-	return t.total, nil
+	return t, nil
 }
 
 // readFuncTable parses and validates the pclntab header at the start of b.
@@ -92,12 +99,14 @@ func readFuncTable(b []byte) (*funcTable, error) {
 		files:     word(5),
 		values:    word(6),
 		functions: word(7),
+		packed:    []byte{0}, // no table may have the offset noTable
+		moved:     map[int]int{noTable: noTable},
 		dropped:   map[uint32]int{},
 		needed:    map[uint32]bool{},
 	}
 
 	ordered := slices.IsSorted([]int{headerSize, t.names, t.units, t.files, t.values, t.functions})
-	if t.total <= 0 || t.total > maxFunctions || !ordered || t.functions+8*t.total > len(b) {
+	if t.total <= 0 || t.total > maxFunctions || !ordered || t.functions+indexEntrySize*t.total > len(b) {
 		return nil, fmt.Errorf("this version of Go writes an unknown function table format (%d functions)", t.total)
 	}
 	return t, nil
@@ -105,7 +114,7 @@ func readFuncTable(b []byte) (*funcTable, error) {
 
 // stripFunc removes the stack trace metadata of function i.
 func (t *funcTable) stripFunc(i int) error {
-	at := t.functions + uint32At(t.b, t.functions+8*i+4) // the index has an entry PC and an offset for each function
+	at := t.functions + uint32At(t.b, t.functions+indexEntrySize*i+4)
 	if at+funcSize > len(t.b) {
 		return errTruncated
 	}
@@ -128,11 +137,11 @@ func (t *funcTable) stripFunc(i int) error {
 		field := funcSize + 4*k
 		if k != stackMapIndex {
 			clear(f[field:][:4])
-		} else if err := t.keepPCValues(uint32At(f, field)); err != nil {
+		} else if err := t.keepPCValues(f[field:]); err != nil {
 			return err
 		}
 	}
-	return t.keepPCValues(uint32At(f, pcspOffset))
+	return t.keepPCValues(f[pcspOffset:])
 }
 
 func uint32At(b []byte, offset int) int { return int(binary.LittleEndian.Uint32(b[offset:])) }
@@ -156,13 +165,19 @@ func (t *funcTable) stripName(f []byte) {
 	}
 }
 
-// keepPCValues keeps the pc-value table at offset.
-func (t *funcTable) keepPCValues(offset int) error {
-	table, _, err := t.readPCValues(offset)
-	if err == nil {
-		copy(t.stripped[t.values+offset:], table)
+// keepPCValues moves the pc-value table whose offset is in field to t.packed, and updates the field.
+func (t *funcTable) keepPCValues(field []byte) error {
+	offset := uint32At(field, 0)
+	if _, ok := t.moved[offset]; !ok {
+		table, _, err := t.readPCValues(offset)
+		if err != nil {
+			return err
+		}
+		t.moved[offset] = len(t.packed)
+		t.packed = append(t.packed, table...)
 	}
-	return err
+	binary.LittleEndian.PutUint32(field, uint32(t.moved[offset]))
+	return nil
 }
 
 // readPCValues returns the pc-value table at offset, and its highest value. Such a table lists pairs of differences, to
