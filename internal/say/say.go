@@ -1,9 +1,10 @@
 // Package say formats text like fmt, for the packages that the npm module links. fmt, with the parts of reflect that it
-// calls, would add a tenth to that module's download.
+// calls, would add about 30 kB to that module's download.
 //
 // It formats strings, integers, and booleans of any named type, errors, and values with a String method. It knows the
 // verbs %v, %s, %q, %d, %x, %t, %T, and %w, a width as in %4d or %016x, and a string's precision as in %.40q. Any other
-// operand, such as a float or a struct, appears as %!v(float64). Use [List] for a slice.
+// operand, such as a float, a struct, or a []byte, appears as %!v(float64), which go vet does not report. Use [List]
+// for a slice.
 package say
 
 import (

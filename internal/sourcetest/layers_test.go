@@ -72,7 +72,8 @@ var layerImports = map[string][]string{
 	// Clones that share memory may be used in different goroutines. A counter decides only
 	// what is copied. The package text decodes users' files, and say formats values of named types.
 	"internal": {
-		"reflect", "sync/atomic", "golang.org/x/text/encoding", "golang.org/x/text/encoding/unicode", "golang.org/x/text/transform",
+		"reflect", "sync/atomic",
+		"golang.org/x/text/encoding", "golang.org/x/text/encoding/unicode", "golang.org/x/text/transform",
 	},
 	// Porcupine searches in its own goroutine, which must yield in wasm. source.ident
 	// allows only runtime.Gosched. The readers of histories look for fields that they haven't used.
