@@ -23,10 +23,7 @@ type Config struct {
 // Lessor manages the leases of one member and the keys attached to them. Create one with New.
 type Lessor struct {
 	config Config
-	// leases maps each lease's ID to its granted TTL.
-	leases cow.Map[kv.LeaseID, kv.TTL]
-	// renewedAt holds by when each lease was last granted or renewed, if Checkpoint has recorded that.
-	renewedAt cow.Map[kv.LeaseID, kv.WallTime]
+	leases cow.Map[kv.LeaseID, grant]
 	// leaseOf maps each attached key to its lease, which always exists (invariant 2).
 	leaseOf cow.Map[string, kv.LeaseID]
 	// attached holds the same key-lease pairs as leaseOf (invariant 1), ordered by lease to find a lease's keys.
@@ -38,6 +35,13 @@ type Lessor struct {
 	timers cow.Map[kv.LeaseID, timer]
 	// queue orders all lease expiry timers by when they fire, with one item per timer (invariant 3).
 	queue cow.Map[queueItem, struct{}]
+}
+
+// grant is what all members know about a lease, apart from its keys.
+type grant struct {
+	ttl kv.TTL
+	// renewedAt is by when the lease was last granted or renewed, or 0 if Checkpoint hasn't recorded that.
+	renewedAt kv.WallTime
 }
 
 // attachment records that a key is attached to a lease.
@@ -64,10 +68,9 @@ type queueItem struct {
 // New returns a lessor without leases. It does not expire leases until Promote is called.
 func New(config Config) *Lessor {
 	l := &Lessor{
-		config:    config,
-		leases:    cow.NewMap[kv.LeaseID, kv.TTL](cmp.Less[kv.LeaseID]),
-		renewedAt: cow.NewMap[kv.LeaseID, kv.WallTime](cmp.Less[kv.LeaseID]),
-		leaseOf:   cow.NewMap[string, kv.LeaseID](cmp.Less[string]),
+		config:  config,
+		leases:  cow.NewMap[kv.LeaseID, grant](cmp.Less[kv.LeaseID]),
+		leaseOf: cow.NewMap[string, kv.LeaseID](cmp.Less[string]),
 		attached: cow.NewMap[attachment, struct{}](func(a, b attachment) bool {
 			if a.lease != b.lease {
 				return a.lease < b.lease
@@ -83,7 +86,6 @@ func New(config Config) *Lessor {
 func (l *Lessor) Clone() *Lessor {
 	c := *l
 	c.leases = l.leases.Clone()
-	c.renewedAt = l.renewedAt.Clone()
 	c.timers = l.timers.Clone()
 	c.queue = l.queue.Clone()
 	c.leaseOf = l.leaseOf.Clone()
@@ -105,7 +107,7 @@ func (l *Lessor) Grant(now time.Duration, id kv.LeaseID, ttl kv.TTL) (kv.TTL, er
 	}
 
 	ttl = max(ttl, l.config.MinTTL)
-	l.leases.Set(id, ttl)
+	l.leases.Set(id, grant{ttl: ttl})
 	// Only the leader's lessor is primary, and keeps expiry timers.
 	if l.primary {
 		l.schedule(id, l.config.Rules.RenewalDeadline(now, ttl))
@@ -126,7 +128,6 @@ func (l *Lessor) Revoke(id kv.LeaseID) (keys []string, err error) {
 	}
 
 	l.leases.Delete(id)
-	l.renewedAt.Delete(id)
 	l.unschedule(id)
 	return keys, nil
 }
@@ -168,13 +169,17 @@ func (l *Lessor) NextKey(id kv.LeaseID, from string) (key string, found bool) {
 
 // TTL returns the TTL with which lease id was granted, or 0 if it does not exist.
 func (l *Lessor) TTL(id kv.LeaseID) kv.TTL {
-	ttl, _ := l.leases.Get(id)
-	return ttl
+	g, _ := l.leases.Get(id)
+	return g.ttl
 }
 
 // All iterates over the leases in ascending order, with their full times to live. The
 // lessor must not be changed during the iteration.
-func (l *Lessor) All() iter.Seq2[kv.LeaseID, kv.TTL] { return l.leases.All() }
+func (l *Lessor) All() iter.Seq2[kv.LeaseID, kv.TTL] {
+	return func(yield func(kv.LeaseID, kv.TTL) bool) {
+		l.leases.All()(func(id kv.LeaseID, g grant) bool { return yield(id, g.ttl) })
+	}
+}
 
 // Observe updates which lease the key of the store event e is attached to. A deletion, or a put without a lease,
 // detaches the key.
@@ -215,7 +220,7 @@ func (l *Lessor) detach(key string, id kv.LeaseID) {
 func (l *Lessor) Hash() uint64 {
 	var h mix.Hash
 	h.Word(uint64(l.leases.Len()))
-	for id, ttl := range l.leases.All() {
+	for id, ttl := range l.All() {
 		h.Word(uint64(id))
 		h.Word(uint64(ttl))
 	}

@@ -28,7 +28,7 @@ func (l *Lessor) Promote(now, gracePeriod time.Duration) {
 	l.primary = true
 
 	all := make([]queueItem, 0, l.leases.Len())
-	for id, ttl := range l.leases.All() {
+	for id, ttl := range l.All() {
 		all = append(all, queueItem{l.config.Rules.PromotionDeadline(now, gracePeriod, ttl), id})
 	}
 	sortByFireTime(all)
