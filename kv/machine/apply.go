@@ -107,6 +107,9 @@ func (m *Machine) publish(prevRevision kv.Revision) {
 	if m.store.Revision() == prevRevision {
 		return
 	}
+	if m.leases.Len() == 0 && m.watches.TrySkip(m.store.Revision()) { // nobody needs the events
+		return
+	}
 
 	events := m.store.LatestEvents()
 	for i := range events {

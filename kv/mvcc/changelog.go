@@ -173,5 +173,9 @@ func (l *changelog) search(revision kv.Revision) int {
 
 // searchChanges returns the index of the first of changes whose mod revision is at least revision.
 func searchChanges(changes []*version, revision kv.Revision) int {
+	// After a write, the search is for its changes, and most writes make only one.
+	if last := len(changes) - 1; last > 0 && changes[last].mod >= revision && changes[last-1].mod < revision {
+		return last
+	}
 	return sort.Search(len(changes), func(i int) bool { return changes[i].mod >= revision })
 }

@@ -89,7 +89,7 @@ func (s *Store) read(r kv.RangeRequest, currentRev kv.Revision) kv.RangeResponse
 
 	// limit is 0 to fetch all keys, and otherwise one more than requested, to detect whether there are more.
 	limit := fetchLimit(r)
-	found := s.fetch(r.Span, at, r.Order, limit)
+	found := s.fetch(make([]*version, 0, 1), r.Span, at, r.Order, limit) // a single key stays on the stack
 	response.Count = int64(len(found))
 	if limit > 0 && response.Count == limit { // the fetch stopped early, but Count covers the whole span
 		response.Count = s.index.count(r.Span, at)
@@ -104,13 +104,13 @@ func (s *Store) read(r kv.RangeRequest, currentRev kv.Revision) kv.RangeResponse
 	return response
 }
 
-// fetch returns the first maxKeys keys in span that are live at rev, or all of them if maxKeys is 0. If order is
-// kv.SortDescend, it starts at the last key.
-func (s *Store) fetch(span kv.Span, rev kv.Revision, order kv.SortOrder, maxKeys int64) (found []*version) {
+// fetch fills the empty slice found with the first maxKeys keys in span that are live at rev, or all of them if maxKeys
+// is 0. If order is kv.SortDescend, it starts at the last key.
+func (s *Store) fetch(found []*version, span kv.Span, rev kv.Revision, order kv.SortOrder, maxKeys int64) []*version {
 	// An empty End means a single key.
 	if span.End == "" {
 		if v := s.index.get(span.Key).liveAt(rev); v != nil {
-			found = []*version{v}
+			found = append(found, v)
 		}
 		return found
 	}

@@ -45,19 +45,30 @@ const minServed = 16
 // Call it for every revision, directly after the store has made it. The hub retains the slice.
 func (h *Hub) Notify(events []kv.Event) {
 	revision := events[0].KV.ModRevision
-	if revision != h.revision+1 {
-		panic(say.Sprintf("watch: notified of revision %d after %d", revision, h.revision))
-	}
-	h.revision = revision
-
-	if f := &h.fanOut; f.index.len() == 0 && f.backlog.len() == 0 { // there is nobody to deliver it to
-		f.begun, f.finished = revision, revision
+	if h.TrySkip(revision) {
 		return
 	}
+
+	h.revision = revision
 	if h.overloaded() { // writers pay for more than they add, so that the backlog shrinks
 		h.budget.limit = max(h.budget.limit, h.budget.spent+int64(2*len(events)+4*minServed))
 	}
 	h.addJob(job{events: events, size: eventsSize(events)})
+}
+
+// TrySkip takes the place of Notify if there is nobody to deliver the revision to, and reports whether it did. It saves
+// the caller from collecting the events.
+func (h *Hub) TrySkip(revision kv.Revision) bool {
+	if revision != h.revision+1 {
+		panic(say.Sprintf("watch: notified of revision %d after %d", revision, h.revision))
+	}
+
+	f := &h.fanOut
+	if f.index.len() > 0 || f.backlog.len() > 0 {
+		return false
+	}
+	h.revision, f.begun, f.finished = revision, revision, revision
+	return true
 }
 
 // Restore replaces the store that the hub reads, after a newer snapshot was installed.
