@@ -89,10 +89,13 @@ const [encoder, decoder] = [new TextEncoder(), new TextDecoder()];
 /** Each function returns the answer for a batch that ends with its operation, unless that has no value. */
 const OPERATIONS = Object.entries<(files: Files, o: Operation) => unknown>({
   traits: (files) =>
-    then(files.traits(), (t) => answer([+t.inBrowser, +t.keepsOpenFiles, t.hasBallast ? WRITTEN_BALLAST : 0])),
+    andThen(files.traits(), (t) =>
+      answer([+t.inBrowser, +t.keepsOpenFiles, t.hasBallast ? WRITTEN_BALLAST : 0]),
+    ),
   lock: (files, o) => files.lock(o.file, o.path),
-  stat: (files, o) => then(files.stat(o.path, o.a !== 0), (s) => answer([s.size, s.mode, s.dev, s.ino], s.target)),
-  list: (files, o) => then(files.list(o.path), (names) => answer([], names.join("/"))),
+  stat: (files, o) =>
+    andThen(files.stat(o.path, o.a !== 0), (s) => answer([s.size, s.mode, s.dev, s.ino], s.target)),
+  list: (files, o) => andThen(files.list(o.path), (names) => answer([], names.join("/"))),
   open: (files, o) => files.open(o.file, o.path, PURPOSES[o.a] as Purpose),
   read: (files, o) => read(files, o.file, o.a, o.b),
   write: (files, o) => files.write(o.file, o.data, o.a),
@@ -107,7 +110,7 @@ const OPERATIONS = Object.entries<(files: Files, o: Operation) => unknown>({
   symlink: (files, o) => files.symlink?.(decoder.decode(o.data), o.path),
   chmod: (files, o) => files.chmod?.(o.path, o.a),
   syncDir: (files, o) => files.syncDir?.(o.path),
-  free: (files, o) => then(files.free(o.path), (bytes) => answer([bytes])),
+  free: (files, o) => andThen(files.free(o.path), (bytes) => answer([bytes])),
   reserve: (files, o) => files.reserve?.(o.path, o.a),
   sleep: (files, o) => files.sleep(o.a),
 });
@@ -120,7 +123,7 @@ export function diskOf(files: Files): Disk {
 /** Runs a batch, or the rest of one whose answer so far is `result`. */
 function run(files: Files, batch: Uint8Array, result: Uint8Array | undefined): Soon<Uint8Array> {
   const view = new DataView(batch.buffer, batch.byteOffset, batch.length);
-  for (let at = 0; at < batch.length; ) {
+  for (let at = 0; at < batch.length;) {
     const [name, call] = OPERATIONS[view.getUint8(at)] as (typeof OPERATIONS)[number];
     const pathEnd = at + HEADER_BYTES + view.getUint32(at + 21, true);
     const end = pathEnd + view.getUint32(at + 25, true);
@@ -155,7 +158,7 @@ function run(files: Files, batch: Uint8Array, result: Uint8Array | undefined): S
 function read(files: Files, file: number, at: number, maxLength: number): Uint8Array {
   const length = Math.max(0, Math.min(maxLength, files.size(file) - at));
   const bytes = new Uint8Array(length + 1);
-  for (let done = 0; done < length; ) {
+  for (let done = 0; done < length;) {
     const n = files.read(file, bytes.subarray(done, length), at + done);
     if (n === 0) return bytes.subarray(0, done + 1);
     done += n;
@@ -187,6 +190,6 @@ function isPromise<T>(value: Soon<T>): value is Promise<T> {
 }
 
 /** Is like `Promise.then`, but passes on a plain value at once. */
-export function then<T, U>(value: Soon<T>, next: (value: T) => Soon<U>): Soon<U> {
+export function andThen<T, U>(value: Soon<T>, next: (value: T) => Soon<U>): Soon<U> {
   return isPromise(value) ? value.then(next) : next(value);
 }

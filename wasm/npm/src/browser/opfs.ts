@@ -1,6 +1,14 @@
 // The module's file operations on the origin private file system.
 import { type Deferred, deferred } from "../deferred.ts";
-import { diskOf, FileError, type Files, type Purpose, SNAPSHOT_IN_PROGRESS, type Soon, then } from "../disk.ts";
+import {
+  andThen,
+  diskOf,
+  FileError,
+  type Files,
+  type Purpose,
+  SNAPSHOT_IN_PROGRESS,
+  type Soon,
+} from "../disk.ts";
 import { errorName, isQuotaError, mayLackSpace } from "./errors.ts";
 import { type AccessHandle, type FileHandle, fileHandle, openAccess, whenClosed } from "./handles.ts";
 import { Reserve } from "./reserve.ts";
@@ -88,14 +96,14 @@ class OriginFiles implements Files {
 
   /** This is a node's first operation. */
   traits() {
-    return then(this.#reading, () => ({ inBrowser: true, keepsOpenFiles: true, hasBallast: false }));
+    return andThen(this.#reading, () => ({ inBrowser: true, keepsOpenFiles: true, hasBallast: false }));
   }
 
   /** The worker holds the lock. */
   lock(): void {}
 
   free(): Soon<number> {
-    return then(this.#reserve.freeBytes(), (bytes) => {
+    return andThen(this.#reserve.freeBytes(), (bytes) => {
       if (this.#state !== "discarding") return bytes;
       if (bytes > 0) this.#hooks.onSpace();
       return 0;

@@ -1,6 +1,6 @@
 import fs from "node:fs";
 import timers from "node:timers";
-import { type Disk, diskOf, FileError, type Files, type Purpose, type Soon, then } from "../disk.ts";
+import { andThen, type Disk, diskOf, FileError, type Files, type Purpose, type Soon } from "../disk.ts";
 import { NoSpaceError, UnavailableError } from "../errors.ts";
 import { unfaked } from "../unfaked.ts";
 import { toFileError } from "./file-errors.ts";
@@ -77,7 +77,7 @@ class NodeFiles implements Files {
   }
 
   write(file: number, data: Uint8Array, at: number): Soon<void> {
-    for (let done = 0; done < data.length; ) {
+    for (let done = 0; done < data.length;) {
       done += fs.writeSync(this.#fd(file), data, done, data.length - done, at + done);
     }
 
@@ -131,7 +131,7 @@ class NodeFiles implements Files {
 
   syncDir(path: string): Soon<void> {
     if (onWindows) return; // which can't sync directories
-    return then(
+    return andThen(
       this.#awaitDescriptor(() => fs.openSync(path, O_RDONLY)),
       (fd) => inPool((done) => fs.fsync(fd, done)).finally(() => fs.closeSync(fd)),
     );
@@ -208,7 +208,9 @@ export function nodeFiles(): {
     closeAll: () => files.closeAll(),
     explainStart(error) {
       if (!files.hasLackedSpace || !(error instanceof UnavailableError)) return error;
-      return new NoSpaceError(`the disk is full: free some space and open the store again (${error.message})`);
+      return new NoSpaceError(
+        `the disk is full: free some space and open the store again (${error.message})`,
+      );
     },
   };
 }

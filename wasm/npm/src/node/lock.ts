@@ -62,7 +62,8 @@ function flock(fd: number): void {
   }
   // With -n, flock exits silently with status 1 if the lock is taken.
   if (status === 1 && !stderr) throw new FileError("locked");
-  if (status !== 0) throw new FileError("unlockable", `the program flock has failed with ${JSON.stringify(stderr)}`);
+  if (status !== 0)
+    throw new FileError("unlockable", `the program flock has failed with ${JSON.stringify(stderr)}`);
 }
 
 function runFlock(fd: number) {
