@@ -56,15 +56,12 @@ type proposal struct {
 // handleRequest processes a client's operation.
 func (r *Replica) handleRequest(now time.Duration, in Request) {
 	read, _ := in.Request.(kv.RangeRequest)
-	_, isKeepAlive := in.Request.(kv.LeaseKeepAliveRequest)
 
 	switch err := r.config.Machine.Limits.Validate(in.Request); {
 	case err != nil:
 		r.refuse(in.Ticket, err)
 	case read.Serializable:
 		r.serveLocally(now, in)
-	case isKeepAlive && r.config.Standalone && r.serveLocally(now, in):
-	// The lease is renewed without Raft.
 	case r.isLearner():
 		r.refuse(in.Ticket, kv.ErrNotSupportedForLearner)
 	case r.config.Raft.Options.Forward && !r.knowsLeader():
@@ -116,9 +113,6 @@ func (r *Replica) assignLeaseID(x kv.LeaseGrantRequest) kv.LeaseGrantRequest {
 	for x.ID == 0 {
 		// A lease ID is positive: 15 bits of member, 16 of incarnation, and 32 of the number of this request.
 		x.ID = kv.LeaseID(uint64(r.id)&0x7fff<<48 | uint64(uint16(r.incarnation))<<32 | uint64(uint32(r.sequence+1)))
-		if r.config.NewLeaseID != nil {
-			x.ID = r.config.NewLeaseID()
-		}
 		if r.machine.Leases().Granted(x.ID) { // a client chose the same ID, or a restored backup contains it
 			x.ID = 0
 			r.sequence++
@@ -127,18 +121,10 @@ func (r *Replica) assignLeaseID(x kv.LeaseGrantRequest) kv.LeaseGrantRequest {
 	return x
 }
 
-// proposalDeadline returns when proposeDue next has something to propose.
-func (r *Replica) proposalDeadline() time.Duration {
-	if r.disk.full {
-		return raft.Never
-	}
-	return r.machine.Wake()
-}
-
 // proposeDue proposes the revocation of expired leases, and alarms. These proposals are valid only in the leader's
 // own term and are never forwarded.
 func (r *Replica) proposeDue(now time.Duration) {
-	if r.primaryTerm == 0 || r.proposalDeadline() > now {
+	if r.primaryTerm == 0 || r.machine.Wake() > now {
 		return
 	}
 
@@ -146,7 +132,7 @@ func (r *Replica) proposeDue(now time.Duration) {
 	var due []kv.Request
 	for request := range r.machine.DueProposals(now) {
 		due = append(due, request)
-		r.budget.Spend(entryCost)
+		r.budget.Spend(EntryCost(""))
 		if r.budget <= 0 {
 			break
 		}
@@ -157,9 +143,14 @@ func (r *Replica) proposeDue(now time.Duration) {
 	}
 }
 
-// encodeEntry returns the log entry data for req: its request ID (Ticket), followed by the caller and the operation.
+// AppendEntry appends the data of a raft.Normal entry to dst: the ticket, the caller, and the operation.
+func AppendEntry(dst []byte, in Request) []byte {
+	return auth.AppendRequest(binary.AppendUvarint(dst, in.Ticket), in.Caller, in.Request)
+}
+
+// encodeEntry returns the log entry data for req.
 func (r *Replica) encodeEntry(req Request) string {
-	r.entryBuffer = auth.AppendRequest(binary.AppendUvarint(r.entryBuffer[:0], req.Ticket), req.Caller, req.Request)
+	r.entryBuffer = AppendEntry(r.entryBuffer[:0], req)
 	data := string(r.entryBuffer)
 	if len(data) > maxEntryBufferBytes {
 		r.entryBuffer = nil
@@ -187,9 +178,8 @@ func DecodeEntry(data string) (in Request, err error) {
 	return in, err
 }
 
-// entryCost is the budget that proposing or applying an entry uses up, apart from its keys. In addition, each
-// bytesPerCost of its data count as one key.
-const entryCost, bytesPerCost = 2, 256
+// EntryCost returns the budget that proposing or applying an entry with the given data uses up, apart from its keys.
+func EntryCost(data string) int { return 2 + len(data)/256 }
 
 // commit applies newly committed entries, or queues them for later steps.
 func (r *Replica) commit(now time.Duration, entries []raft.Entry) {
@@ -201,11 +191,7 @@ func (r *Replica) commit(now time.Duration, entries []raft.Entry) {
 
 // applyQueued applies entries that earlier steps have left.
 func (r *Replica) applyQueued(now time.Duration) {
-	queued := r.unapplied
-	r.unapplied = r.applyWithinBudget(now, queued)
-	if r.config.Standalone { // after a start, this array has the whole log
-		clear(queued[:len(queued)-len(r.unapplied)])
-	}
+	r.unapplied = r.applyWithinBudget(now, r.unapplied)
 }
 
 // applyWithinBudget applies entries until the step's budget is used up, and returns the rest.
@@ -215,18 +201,25 @@ func (r *Replica) applyWithinBudget(now time.Duration, entries []raft.Entry) (re
 			return entries[i:]
 		}
 		r.apply(now, &entries[i])
-		r.budget.Spend(entryCost + len(entries[i].Data)/bytesPerCost)
+		r.budget.Spend(EntryCost(entries[i].Data))
 	}
 	return nil
 }
 
-// execute authorizes a request, applies it to the state machine, and charges the step's budget.
-func (r *Replica) execute(now time.Duration, in Request) (kv.Response, error) {
-	if err := r.machine.Authorize(in.Caller, in.Request); err != nil {
+// Execute authorizes a request and applies it, as a member does with an entry or a read. The response and the budget are
+// as in [machine.Machine.ApplyWithin].
+func Execute(
+	m *machine.Machine, now time.Duration, caller auth.Caller, request kv.Request, budget *mvcc.Budget,
+) (kv.Response, error) {
+	if err := m.Authorize(caller, request); err != nil {
 		return nil, err
 	}
+	return m.ApplyWithin(now, request, budget)
+}
 
-	response, err := r.machine.ApplyWithin(now, in.Request, &r.budget)
+// execute is Execute within the step's budget.
+func (r *Replica) execute(now time.Duration, in Request) (kv.Response, error) {
+	response, err := Execute(r.machine, now, in.Caller, in.Request, &r.budget)
 	if err != nil || r.config.DeferReads {
 		return response, err
 	}
@@ -239,7 +232,6 @@ func (r *Replica) apply(now time.Duration, e *raft.Entry) {
 		r.promoteIfLeader(now)
 	}
 	r.applied = e.Position()
-	r.discardableBytes += int64(len(e.Data))
 
 	a := AppliedEntry{Position: e.Position()}
 	switch e.Kind {

@@ -2,6 +2,8 @@ package replica
 
 import (
 	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/kv/auth"
+	"github.com/castaway-kv/castaway/kv/machine"
 	"github.com/castaway-kv/castaway/kv/watch"
 )
 
@@ -51,14 +53,19 @@ func (r *Replica) createWatcher(in WatchCreate) {
 			s = r.machine.Watches().OpenAs(watch.StreamID(in.Stream), in.Client)
 		}
 
-		if err := r.machine.Authorize(in.Caller, kv.RangeRequest{Span: in.Create.Span}); err != nil {
-			s.Refuse(err)
-		} else {
-			s.CreateAs(in.Caller, in.Create)
-		}
+		CreateWatcher(r.machine, s, in.Caller, in.Create)
 		if in.RequireLeader {
 			r.leaderless.addStream(in.Stream)
 		}
+	}
+}
+
+// CreateWatcher adds a watcher to a stream of m, or refuses it if caller may not read its keys.
+func CreateWatcher(m *machine.Machine, s *watch.Stream, caller auth.Caller, r watch.CreateRequest) {
+	if err := m.Authorize(caller, kv.RangeRequest{Span: r.Span}); err != nil {
+		s.Refuse(err)
+	} else {
+		s.CreateAs(caller, r)
 	}
 }
 

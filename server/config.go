@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/server/core"
 	"github.com/castaway-kv/castaway/server/standalone"
 )
 
@@ -119,7 +120,7 @@ func (c *Config) convert() standalone.Config {
 	return standalone.Config{
 		Dir: c.Dir, NoSync: c.NoSync, AllowUnlocked: c.AllowUnlocked, Ballast: c.Ballast,
 		ElectionTimeout: c.ElectionTimeout, KeepDeadlines: c.KeepDeadlines, RequestTimeout: c.RequestTimeout,
-		Limits: standalone.Limits(c.Limits), Compaction: standalone.Compaction(c.Compaction),
+		Limits: core.Limits(c.Limits), Compaction: core.Compaction(c.Compaction),
 		Log: c.Log, OnSync: c.OnSync,
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/castaway-kv/castaway/server"
 	"github.com/castaway-kv/castaway/server/api"
 	"github.com/castaway-kv/castaway/server/authconfig"
+	"github.com/castaway-kv/castaway/server/core"
 	"github.com/castaway-kv/castaway/server/standalone"
 )
 
@@ -151,9 +152,9 @@ func (c *Config) requestTimeout() time.Duration {
 // nodeConfig returns the settings of the node. onSync is called with the duration of each disk sync.
 func (c *Config) nodeConfig(onSync func(seconds float64)) standalone.Config {
 	node := standalone.Config{
-		Dir: c.Dir, NoSync: c.NoSync || c.Dir == "", Ballast: true, Limits: standalone.Limits(c.Limits), OnSync: onSync,
+		Dir: c.Dir, NoSync: c.NoSync || c.Dir == "", Ballast: true, Limits: core.Limits(c.Limits), OnSync: onSync,
 		ElectionTimeout: c.ElectionTimeout, RequestTimeout: c.requestTimeout(), Log: c.Log,
-		Compaction: standalone.Compaction(c.Compaction), EtcdSchedule: true,
+		Compaction: core.Compaction(c.Compaction), EtcdSchedule: true,
 	}
 	if c.V2 {
 		node.ElectionTimeout = time.Second / 2 // lowers the minimum lease TTL to one second, which v2 TTLs need

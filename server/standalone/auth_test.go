@@ -18,7 +18,7 @@ import (
 func TestCrashesWithAuthentication(t *testing.T) {
 	d := newDisk(t)
 	root := WithFullAccess(t.Context())
-	config := Config{Dir: d.dir, syncMarkerDelay: 5 * time.Millisecond, snapshotBytes: 10_000, open: d.open}
+	config := Config{Dir: d.dir, MarkerDelay: 5 * time.Millisecond, SnapshotBytes: 10_000, open: d.open}
 	var outcomes sync.Map // of the puts with a known outcome, by key
 	var revision uint64
 	for round := range *crashes {

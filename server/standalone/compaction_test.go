@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"iter"
+	"log/slog"
 	"strings"
 	"sync"
 	"testing"
@@ -194,17 +195,17 @@ func TestEtcdScheduleYieldsToDisk(t *testing.T) {
 		return smallDisk{Dir: dir, path: path, capacity: 100 << 20}, err
 	}
 
+	var log logBuffer
+	config.Log = slog.New(slog.NewTextHandler(&log, nil))
 	n := open(t, config)
 	value := strings.Repeat("v", 1<<20)
 	for i := range 110 {
 		put(t, n, fmt.Sprint(i%10), value)
 		awaitIdle(t, n)
 	}
-	n.locked(func() {
-		if n.snapshot.aborted > 0 {
-			t.Errorf("%d snapshots did not fit", n.snapshot.aborted)
-		}
-	})
+	if log.contains("no space for a snapshot") {
+		t.Error("a snapshot did not fit")
+	}
 }
 
 // The loop over a watch falls behind by 20 MB, and gets all events if the quota has room for them.

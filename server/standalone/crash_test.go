@@ -18,6 +18,7 @@ import (
 	"github.com/castaway-kv/castaway/linearize/kvcheck"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/replica"
+	"github.com/castaway-kv/castaway/server/core"
 )
 
 var crashes = flag.Int("crashes", 20, "number of failures in TestPowerLoss and TestFailingDisk")
@@ -91,7 +92,7 @@ func runPowerLosses(t *testing.T, times int, noSync bool) (linearize.Verdict, er
 
 	var clients clientGroup
 	for range times {
-		n, err := Open(Config{Dir: d.dir, NoSync: noSync, syncMarkerDelay: markerDelay, snapshotBytes: snapshotBytes, open: d.open})
+		n, err := Open(Config{Dir: d.dir, NoSync: noSync, MarkerDelay: markerDelay, SnapshotBytes: snapshotBytes, open: d.open})
 		if err != nil {
 			return linearize.Verdict{}, err
 		}
@@ -113,7 +114,7 @@ func runPowerLosses(t *testing.T, times int, noSync bool) (linearize.Verdict, er
 		}
 
 		d.off.Store(true)
-		n.fail(errPower)
+		n.input(func(c *core.Core) { c.Fail(errPower) })
 		working.Wait()
 		if err := n.Close(); !errors.Is(err, errPower) {
 			t.Fatal(err)
@@ -209,7 +210,7 @@ func (d *faultyDisk) runUntilFailure(t *testing.T, clients *clientGroup) {
 	t.Helper()
 	d.rare = d.random.IntN(2) == 0
 	d.stepsToFailure.Store(int64(1 + d.random.IntN(map[bool]int{false: 200, true: 30}[d.rare])))
-	n, err := Open(Config{Dir: d.dir, syncMarkerDelay: 5 * time.Millisecond, snapshotBytes: 10_000, open: d.open})
+	n, err := Open(Config{Dir: d.dir, MarkerDelay: 5 * time.Millisecond, SnapshotBytes: 10_000, open: d.open})
 	if err == nil {
 		clients.start(n, d.random).Wait() // they continue until the node stops
 		err = n.Close()

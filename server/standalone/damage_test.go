@@ -32,7 +32,7 @@ func TestEveryDamage(t *testing.T) {
 	} {
 		t.Run(stop.name, func(t *testing.T) {
 			dir := t.TempDir()
-			n := open(t, Config{Dir: dir, syncMarkerDelay: stop.markerDelay})
+			n := open(t, Config{Dir: dir, MarkerDelay: stop.markerDelay})
 			for _, key := range []string{"a", "b", "c"} {
 				put(t, n, key, "value")
 			}

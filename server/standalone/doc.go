@@ -1,6 +1,7 @@
-// Package standalone is not a supported API, and may change in any release.
+// Package standalone hosts a core.Core with goroutines and real files, and has the tools for a stopped node's
+// directory. It is not a supported API.
 //
-// It implements package server, whose comment explains the design. Its [Node] has some methods beyond the supported
-// ones, which Castaway's own front ends need, such as gRPC and WebAssembly. A server.Node is the same type under
-// another name, so a pointer to either converts to a pointer to the other.
+// It implements package server. Its [Node] has some methods beyond the supported ones, which Castaway's own front ends
+// need, such as gRPC. A server.Node is the same type under another name, so a pointer to either converts to a pointer
+// to the other.
 package standalone

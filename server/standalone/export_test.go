@@ -36,7 +36,7 @@ func TestExportAndImport(t *testing.T) {
 	put(t, old, "a", strings.Repeat("2", 5000))
 	grant(t, old, 7)
 	want := stateOf(t, old).Hash()
-	if _, err := old.Do(t.Context(), old.noSpaceAlarm()); err != nil {
+	if _, err := old.Do(t.Context(), kv.AlarmRequest{Action: kv.RaiseAlarm, Member: old.Identity().Member, Alarm: kv.NoSpace}); err != nil {
 		t.Fatal(err)
 	}
 
@@ -213,7 +213,7 @@ func TestInterruptedImport(t *testing.T) {
 
 	for limit, finished := int64(1), false; !finished; limit++ {
 		disk := newDisk(t)
-		n := open(t, Config{Dir: disk.dir, syncMarkerDelay: time.Hour, open: func(dir string) (storage, error) {
+		n := open(t, Config{Dir: disk.dir, MarkerDelay: time.Hour, open: func(dir string) (storage, error) {
 			return files.OpenWith(dir, files.Options{Disk: osdisk.Disk{}, Hook: func(_ string, do func() error) error {
 				if disk.stepsToFailure.Add(-1) == 0 {
 					return errDisk

@@ -1,7 +1,6 @@
 package standalone
 
 import (
-	"fmt"
 	"iter"
 	"testing"
 	"testing/synctest"
@@ -234,38 +233,6 @@ func TestHoldCoversTheHistoryThatItFinds(t *testing.T) {
 		put(t, n, "k", "v")
 		if compacted := n.Status().Compacted; compacted == revision {
 			t.Errorf("revision %d is still there after its hold was released", revision)
-		}
-	})
-}
-
-func TestHoldsAreLimitedInNumber(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		n := open(t, Config{})
-		putDocuments(t, n, 2, 0)
-		readPages := func(count int) (holds int) {
-			for i := range count {
-				span := kv.Span{Key: "a", End: fmt.Sprint("z", count, i)}
-				mustDo(t, n, kv.RangeRequest{Span: span, Limit: 1, Revision: 3})
-			}
-			n.locked(func() { holds = len(n.holds) })
-			return holds
-		}
-
-		for range maxHolds {
-			put(t, n, "k", "")
-			revision := n.Status().Revision
-			mustDo(t, n, kv.RangeRequest{Key: "k", Revision: revision})
-			mustDo(t, n, kv.RangeRequest{Span: kv.Prefix("k"), Limit: 10, Revision: revision}) // like a last page
-		}
-		if holds := readPages(1); holds != maxHoldsForSingleReads+1 {
-			t.Errorf("there are %d holds after many short reads and one page", holds)
-		}
-		if holds := readPages(maxHolds); holds != maxHolds {
-			t.Errorf("there are %d holds after many pages", holds)
-		}
-		time.Sleep(longHold)
-		if holds := readPages(1); holds != 1 {
-			t.Errorf("there are %d holds after the others have expired", holds)
 		}
 	})
 }

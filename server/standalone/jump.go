@@ -5,6 +5,7 @@ import (
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/machine"
+	"github.com/castaway-kv/castaway/server/core"
 )
 
 // highestRevision returns the revision of a state's keys or that of its users and roles, whichever is higher.
@@ -27,7 +28,7 @@ func unusedRevision(used kv.Revision, now time.Time) kv.Revision {
 	clock := (micros - kv.Revision(time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC).UnixMicro())) / 10
 	limit := kv.Revision(minLongRevision)
 	if used >= minLongRevision {
-		clock, limit = micros, maxImportedRevision
+		clock, limit = micros, core.MaxImportedRevision
 	}
 
 	const minPlausibleClock = 1e12 // April 2026

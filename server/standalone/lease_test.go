@@ -117,8 +117,9 @@ func TestUnknownDeadline(t *testing.T) {
 
 func TestWallClockJumps(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		n := open(t, Config{KeepDeadlines: true})
-		jump := func(d time.Duration) { n.locked(func() { n.lastWall = n.lastWall.Add(-d) }) }
+		var clock skewedClock
+		n := open(t, Config{KeepDeadlines: true, Now: clock.now})
+		jump := clock.jump
 		for id := range kv.LeaseID(3000) { // more than one step revokes
 			grantKey(t, n, 1+id)
 		}

@@ -21,7 +21,7 @@ import (
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/machine"
-	"github.com/castaway-kv/castaway/replica"
+	"github.com/castaway-kv/castaway/server/core"
 	"github.com/castaway-kv/castaway/server/internal/files"
 	"github.com/castaway-kv/castaway/server/internal/files/osdisk"
 )
@@ -151,7 +151,7 @@ func TestCostlyWrites(t *testing.T) {
 		<-disk.syncGate
 		clients.Wait()
 		awaitIdle(t, n)
-		if n.snapshot.newest.Size == 0 {
+		if disk.saves.Load() == 0 {
 			t.Error("no snapshot after 20 million keys were scanned")
 		}
 	})
@@ -188,7 +188,7 @@ func TestCostOfKeysToCome(t *testing.T) {
 // Close does not wait for a snapshot to be written, and giving it up is no error.
 func TestCloseDuringSnapshot(t *testing.T) {
 	closing := make(chan *Node, 1)
-	c := Config{Dir: t.TempDir(), syncMarkerDelay: time.Hour, open: func(path string) (storage, error) {
+	c := Config{Dir: t.TempDir(), MarkerDelay: time.Hour, open: func(path string) (storage, error) {
 		return files.OpenWith(path, files.Options{Disk: osdisk.Disk{}, Hook: func(name string, do func() error) error {
 			if name == "save" {
 				<-(<-closing).Stopped()
@@ -203,7 +203,7 @@ func TestCloseDuringSnapshot(t *testing.T) {
 		put(t, n, fmt.Sprint("k", i), strings.Repeat("v", 1<<20))
 	}
 
-	n.locked(func() { n.step(replica.TakeSnapshot{}) })
+	startSnapshot(n)
 	put(t, n, "after the split", "") // so the snapshot is being written
 	err := n.Close()
 	if left, _ := os.ReadDir(filepath.Join(c.Dir, "snapshot")); err != nil || len(left) > 0 {
@@ -242,8 +242,9 @@ func TestStatusIncludesAcknowledgedWrites(t *testing.T) {
 
 // gatedStorage keeps nothing. Its syncs and snapshots wait while the test holds their gate.
 type gatedStorage struct {
-	nopStorage
+	NopStorage
 	syncGate, snapshotGate chan struct{}
+	saves                  atomic.Int64
 }
 
 func newGatedStorage() *gatedStorage {
@@ -259,7 +260,8 @@ func (s *gatedStorage) Sync() error {
 func (s *gatedStorage) SaveSnapshot(save func(io.Writer) (string, error)) error {
 	s.snapshotGate <- struct{}{}
 	<-s.snapshotGate
-	return s.nopStorage.SaveSnapshot(save)
+	s.saves.Add(1)
+	return s.NopStorage.SaveSnapshot(save)
 }
 
 func openGated(t *testing.T, c Config) (*Node, *gatedStorage) {
@@ -397,14 +399,15 @@ func TestStartsDoNotAddUp(t *testing.T) {
 // A lease outlasts a stall of the node by the time that it had left, and then expires.
 func TestStallDoesNotExpireLeases(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		n := open(t, Config{})
+		var clock skewedClock
+		n := open(t, Config{Now: clock.now})
 		for id, key := range []string{"renewed", "abandoned"} {
 			do(t, n, kv.LeaseGrantRequest{ID: kv.LeaseID(1 + id), TTL: 5})
 			do(t, n, kv.PutRequest{Key: key, Lease: kv.LeaseID(1 + id)})
 		}
 
 		synctest.Sleep(3 * time.Second)
-		n.locked(func() { n.startTime = n.startTime.Add(-time.Minute) }) // a minute passes without a step
+		clock.jump(time.Minute) // a minute passes without an input
 		time.Sleep(time.Second)
 		if r := do(t, n, kv.LeaseKeepAliveRequest{ID: 1}).(kv.LeaseKeepAliveResponse); r.TTL != 5 {
 			t.Errorf("the keep-alive after the stall returned the TTL %d", r.TTL)
@@ -434,9 +437,9 @@ func TestKeepAliveOvertakesCommittedWrites(t *testing.T) {
 		}
 
 		synctest.Wait()
-		n.locked(func() {
+		n.input(func(*core.Core) {
 			n.timer.Stop() // nothing applies the rest
-			n.wakeAt = 0
+			n.wakeAt = time.Now().Add(-time.Hour)
 		})
 
 		<-disk.syncGate

@@ -78,7 +78,7 @@ type usedDirectory struct {
 // another directory.
 func useDirectory(t *testing.T, rt *rapid.T, dir string) (u usedDirectory) {
 	t.Helper()
-	config := Config{Dir: dir, syncMarkerDelay: time.Hour}
+	config := Config{Dir: dir, MarkerDelay: time.Hour}
 	n := open(t, config)
 	u.identity = n.Identity()
 	record := func() { u.images = append(u.images, readImage(t, dir)) }

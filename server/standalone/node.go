@@ -3,340 +3,261 @@ package standalone
 import (
 	"cmp"
 	"context"
-	"errors"
-	"math"
+	"log/slog"
 	"math/rand/v2"
+	"path/filepath"
 	"runtime"
 	"sync"
 	"sync/atomic"
 	"time"
 
-	"github.com/castaway-kv/castaway/kv"
-	"github.com/castaway-kv/castaway/kv/lease"
-	"github.com/castaway-kv/castaway/kv/machine"
-	"github.com/castaway-kv/castaway/kv/mvcc"
-	"github.com/castaway-kv/castaway/raft"
-	"github.com/castaway-kv/castaway/replica"
-	"github.com/castaway-kv/castaway/replica/wal"
-	"github.com/castaway-kv/castaway/server/frontend"
-	"github.com/castaway-kv/castaway/server/internal/files"
+	"github.com/castaway-kv/castaway/kv/watch"
+	"github.com/castaway-kv/castaway/server/core"
 	"github.com/castaway-kv/castaway/server/internal/files/osdisk"
 	"github.com/castaway-kv/castaway/server/internal/throttle"
 )
 
-// ErrStopped is documented in package server.
-var ErrStopped = errors.New("etcdserver: server stopped")
+// Config configures a Node. server.Config documents the fields that both have.
+type Config struct {
+	core.Config
+	Log    *slog.Logger
+	OnSync func(seconds float64)
 
-// These errors are documented in package server.
-var (
-	ErrLocked         = files.ErrLocked
-	ErrNoLock         = files.ErrNoLock
-	ErrUnknownVersion = mvcc.ErrUnknownVersion
-)
-
-// memberID is the Raft ID of the only member. Clients see Identity.Member instead.
-const memberID raft.ID = 1
+	// open lets tests replace the function that opens the data directory.
+	open func(dir string) (core.Storage, error)
+}
 
 // Node is a cluster of one member. Its methods can be called from several goroutines.
 type Node struct {
 	config    Config
-	identity  Identity
-	storage   storage
+	storage   core.Storage
+	frequent  *throttle.Log
 	startTime time.Time
 
-	// mu guards the replica and this group of fields. It is held for one step at a time, never during I/O.
-	mu      sync.Mutex
-	replica *replica.Replica
-	// waiting holds the requests that wait for a later step, by their ID (ticket). ahead is the sum of their loads.
-	waiting    map[uint64]waiter
-	ahead      load
-	lastTicket uint64
-	// costlyTicket is the ticket of the last write that visits many keys.
-	costlyTicket uint64
-	streams      map[uint64]*nodeStream
-	lastStream   uint64
-	holds        holdTable
-	// unwritten holds the WAL records to write with the next sync.
-	unwritten []wal.Encoded
-	// clock is the replica's time at the last step: the time since startTime, less the time that the node was stalled.
-	clock, stalled time.Duration
-	// wallElapsed is how far the wall clock has moved forward between startTime and its last reading, lastWall.
-	wallElapsed time.Duration
-	lastWall    time.Time
-	// expiryIndex is the end of the log after the last step in which a lease has expired.
-	expiryIndex raft.Index
-	// timer fires at wakeAt, which is no later than the replica's next deadline.
+	// mu guards the core and this group of fields. It is held for one input at a time, never during I/O.
+	mu   sync.Mutex
+	core *core.Core
+	// waiting has a channel for the reply to each call, by its ID.
+	waiting map[uint64]chan core.Reply
+	streams map[watch.StreamID]*nodeStream
+	lastID  uint64
+	// timer fires at wakeAt, which is no later than the core wants, or zero if the timer isn't running.
 	timer  *time.Timer
-	wakeAt time.Duration
-	// logBytes counts the WAL bytes since the last snapshot began, and unsyncedBytes those that are not synced yet.
-	logBytes, unsyncedBytes int64
-	snapshot                snapshotState
-	alarm                   ownAlarm
-	// progress, unless it is nil, is closed when a caller of Node.when may be able to continue.
-	progress chan struct{}
+	wakeAt time.Time
 
-	// freeBytes is the free space on the disk when it was last measured. measuring keeps an older measurement from
-	// replacing a newer one.
-	freeBytes atomic.Int64
-	measuring sync.Mutex
-	// idleTimers holds stopped timers for the timeouts of requests. A new one for each put would be a fifth of its
-	// garbage.
-	idleTimers sync.Pool
+	// hasJob holds a token for each lane whose goroutine should ask for a job.
+	hasJob [2]chan struct{}
+	// busySince is when the current job of the log began, as time since startTime, or 0 if there is none.
+	busySince atomic.Int64
+	// idleChannels holds empty channels for waiting.
+	idleChannels sync.Pool
 	// longReads holds a token for each long read that is running. Its capacity leaves a CPU for other requests.
-	longReads chan struct{}
-	// storageBusySince is when the storage goroutine began its current job, as time since startTime, or 0 if it is
-	// idle.
-	storageBusySince atomic.Int64
-
+	longReads   chan struct{}
+	status      atomic.Pointer[core.Status]
 	interceptor atomic.Pointer[Interceptor]
-	retention   atomic.Pointer[retention]
-	// isHistoryUnsaved is set while the directory has yet to remember the retention.
-	isHistoryUnsaved atomic.Bool
-	compactor        compactor
-	ages             ageTable
-	updates          turns
+	updates     turns
 
-	jobs chan []wal.Encoded
-	// lastSynced is the marker for the last synced WAL record. lastMarked is the value of lastSynced that was last
-	// saved to synced.json. Only the storage goroutine may access them.
-	lastSynced, lastMarked files.Marker
-	// logMu lets one goroutine at a time use the log.
-	logMu sync.Mutex
-
-	workers sync.WaitGroup
-	status  atomic.Pointer[Status]
-	// ready is closed once the node can serve clients: it has become leader and applied its recovered log.
-	ready chan struct{}
-
-	// stopped is closed when the node stops.
-	stopped chan struct{}
-	stop    sync.Once
-	// err is the failure that stopped the node, or nil after a clean shutdown.
-	err error
+	// These are closed when the core reaches that stage.
+	opened, stopping, stopped chan struct{}
+	workers                   sync.WaitGroup
 }
 
 // Open implements server.Open.
-func Open(config Config) (*Node, error) {
-	if err := cmp.Or(config.Compaction.validate(), config.resolveDir()); err != nil {
-		return nil, err
+func Open(config Config) (_ *Node, err error) {
+	// A later os.Chdir must not move the directory. A JavaScript host resolves it itself, and may have other rules.
+	if config.Dir != "" && runtime.GOOS != "js" {
+		if config.Dir, err = filepath.Abs(config.Dir); err != nil {
+			return nil, err
+		}
+	}
+	config.Config = config.WithDefaults()
+	config.Log = cmp.Or(config.Log, slog.New(slog.DiscardHandler))
+	config.Disk, config.Random = osdisk.Disk{}, rand.Uint64
+	if config.Now == nil {
+		config.Now = time.Now
 	}
 
 	n := &Node{
-		config:    config.withDefaults(),
-		startTime: time.Now(),
-		lastWall:  time.Now(),
-		waiting:   map[uint64]waiter{},
-		streams:   map[uint64]*nodeStream{},
-		holds:     holdTable{},
-		jobs:      make(chan []wal.Encoded, 1),
+		config: config, frequent: throttle.New(config.Log), startTime: time.Now(), timer: time.NewTimer(0),
+		waiting: map[uint64]chan core.Reply{}, streams: map[watch.StreamID]*nodeStream{},
+		hasJob:    [...]chan struct{}{make(chan struct{}, 1), make(chan struct{}, 1)},
 		longReads: make(chan struct{}, max(1, runtime.GOMAXPROCS(0)-1)),
-		ready:     make(chan struct{}),
-		stopped:   make(chan struct{}),
+		opened:    make(chan struct{}), stopping: make(chan struct{}), stopped: make(chan struct{}),
 	}
-	n.compactor = compactor{
-		log: throttle.New(n.config.Log), idleCheck: make(chan struct{}, 1), busy: make(chan struct{}, 1),
-	}
-
-	logFiles, err := n.open()
-	if err != nil {
-		if n.storage != nil {
-			_ = n.storage.Close() // report the first error
-		}
-		return nil, err
-	}
-
-	n.timer = time.NewTimer(maxSleep)
-	n.wakeAt = maxSleep
-	n.workers.Go(n.runStorage)
+	config.OpenStorage, config.OnCompact = n.openStorage, n.interceptCompaction
+	n.core = core.New(config.Config)
 	n.workers.Go(n.runTimer)
+	n.workers.Go(func() { n.runJobs(core.LogLane) })
+	n.workers.Go(func() { n.runJobs(core.SnapshotLane) })
 
-	if err := cmp.Or(n.campaign(), n.mergeLogFiles(logFiles)); err != nil {
-		_ = n.Close() // report the first error
-		return nil, err
-	}
-
-	n.workers.Go(n.checkWhenIdle)
-	n.startCompactionTimer()
-	for _, a := range n.Status().Alarms {
-		if a.Alarm == kv.NoSpace && !n.KeepsAllHistory() { // the first write that fits disarms it
-			continue
-		}
-		n.config.Log.Warn("an alarm is still raised: writes fail until etcdctl alarm disarm", "alarm", a.Alarm.String())
-	}
-	return n, nil
-}
-
-// open recovers the node's state from its WAL and snapshot, and truncates a torn WAL tail if there is one. It returns
-// the number of WAL files.
-func (n *Node) open() (logFiles int, err error) {
-	if n.storage, err = n.openStorage(); err != nil {
-		return 0, err
-	}
-
-	var report replica.OpenReport
-	isNew := false
-	if err := n.storage.Load(func(log files.Log) (err error) {
-		logFiles = len(log.Files)
-		if n.config.Dir != "" {
-			if n.identity, err = checkSmallFiles(n.config.Dir, &log); err != nil {
-				return err
-			}
-		}
-		if isNew = n.identity == (Identity{}); isNew {
-			n.identity = newIdentity()
-		}
-
-		report, err = n.openReplica(log)
-		return err
-	}); err != nil {
-		return 0, err
-	}
-
-	if err := n.removeLeftovers(report); err != nil {
-		return 0, err
-	}
-	n.chooseHistory(isNew) // before the identity, so that a crash can't leave a new store without its setting
-	if !isNew {
-		return logFiles, nil
-	}
-	return 0, writeSmallFiles(n.storage, n.identity)
-}
-
-// openReplica recovers the replica from its log, without changing any file.
-func (n *Node) openReplica(log files.Log) (replica.OpenReport, error) {
-	r, report, err := recoverReplica(n.replicaConfig(), log, n.storage)
-	if err != nil {
-		return report, asDamagedError(n.config.Dir, log, err)
-	}
-	if err := findDamage(n.config.Dir, log, report); err != nil {
-		return report, err
-	}
-	// The replica would skip an entry that it can't decode, and so lose a write.
-	for _, e := range r.Node().Base().Entries {
-		if _, err := decodeEntry(n.config.Dir, &e); err != nil {
-			return report, err
-		}
-	}
-
-	n.replica = r
-	n.logBytes = log.Size()
-	n.snapshot.noteStore(r.Store())
-	n.snapshot.newest = r.Node().Snapshot()
-	n.freeBytes.Store(math.MaxInt64) // until the first sync
-	return report, nil
-}
-
-// removeLeftovers removes the torn tail and the obsolete files that a crash may have left.
-func (n *Node) removeLeftovers(report replica.OpenReport) error {
-	if report.Torn {
-		if err := n.storage.Truncate(report.End); err != nil {
-			return err
-		}
-	}
-
-	// A crash may have interrupted replaceLog.
-	if err := n.tolerateRefusal(n.storage.Trim(baseNumber(report))); err != nil {
-		return err
-	}
-	// A crash can leave a snapshot that the log does not refer to. If it was being imported, a repair must not use it.
-	return removeSnapshotsUpTo(n.storage, report.Last, snapshotName(&n.snapshot.newest))
-}
-
-// mergeLogFiles replaces the log by a snapshot if it has more files than the size of the data explains. Each start adds
-// one, so otherwise starts would get ever slower.
-func (n *Node) mergeLogFiles(logFiles int) error {
-	maxFiles := 0
-	// The allowance of 8 files keeps a small store from taking a snapshot at every start.
-	n.locked(func() { maxFiles = 8 + int((n.logBytes+int64(n.snapshot.newest.Size))/files.SegmentSize) })
-	if logFiles <= maxFiles {
-		return nil
-	}
-
-	if err := n.Defragment(context.Background()); errors.Is(err, ErrStopped) {
-		return n.err
-	}
-	return nil // without space or time for a snapshot, the node can still serve
-}
-
-// openStorage opens the data directory. If none is configured, it returns a storage that discards all writes.
-func (n *Node) openStorage() (storage, error) {
-	switch {
-	case n.config.open != nil:
-		return n.config.open(n.config.Dir)
-	case n.config.Dir == "":
-		return nopStorage{}, nil
-	}
-
-	options := files.Options{Disk: osdisk.Disk{}, AllowUnlocked: n.config.AllowUnlocked, Ballast: n.config.Ballast}
-	dir, err := files.OpenWith(n.config.Dir, options)
-	if err != nil {
-		return nil, err // a nil *files.Dir is not a nil storage
-	}
-	return dir, nil
-}
-
-// newLeaseID returns an odd ID with 47 random bits. A client that outlives the node's data, or talks to a copy of it,
-// must not hit on another client's lease, so the ID can't be derived from anything in the directory.
-func newLeaseID() kv.LeaseID { return frontend.LeaseIDPrefix<<48 | rand.N[kv.LeaseID](1<<48) | 1 }
-
-// replicaConfig returns the configuration for running the node as a single-member Raft cluster.
-func (n *Node) replicaConfig() replica.Config {
-	c := replica.DefaultConfig(memberID, memberID)
-	c.FirstStart = true    // findDamage notices a log that is missing
-	c.SnapshotEvery = 0    // the node triggers snapshots itself
-	c.Raft.KeepEntries = 0 // there are no followers that need them
-	c.DeferReads = true    // Do finishes them; during replay nobody does
-	c.Standalone = true
-	c.NewLeaseID = newLeaseID
-	c.LogSeed = n.identity.checksum()
-
-	c.Machine = machine.DefaultConfig(n.identity.Member)
-	c.Machine.Lease.MinTTL = lease.MinTTL(n.config.ElectionTimeout)
-	c.Machine.Quota = -1
-	c.Machine.Limits = unlimited // see Config.Limits
-	return c
-}
-
-// campaign makes the node the leader of its single-member cluster, waits until it has applied its log, and resumes
-// its leases.
-func (n *Node) campaign() error {
-	n.locked(func() { n.step(replica.Campaign{}) })
 	select {
-	case <-n.ready:
-		if err := n.resumeLeases(); !errors.Is(err, ErrStopped) {
-			return err
-		}
-	case <-n.stopped:
+	case <-n.opened:
+		return n, nil
+	case <-n.stopping:
+		return nil, n.Close()
 	}
-	return n.err
+}
+
+// input calls f with the core, and carries out the effects.
+func (n *Node) input(f func(*core.Core)) {
+	n.mu.Lock()
+	f(n.core)
+	n.dispatchAndUnlock(0)
+}
+
+// dispatchAndUnlock carries out the core's effects. If they include the reply to the call with the given ID, it returns
+// that instead of sending it. The caller must hold n.mu.
+func (n *Node) dispatchAndUnlock(id uint64) (own core.Reply, later chan core.Reply) {
+	e := n.core.Drain()
+	n.publishStatus() // before any reply, so that the status is never behind an acknowledged write
+	for i := range e.Replies {
+		r := &e.Replies[i]
+		if r.ID == id {
+			own = *r
+		} else if waiter := n.waiting[r.ID]; waiter != nil {
+			delete(n.waiting, r.ID)
+			waiter <- *r
+		}
+	}
+	if id != own.ID {
+		if later, _ = n.idleChannels.Get().(chan core.Reply); later == nil {
+			later = make(chan core.Reply, 1)
+		}
+		n.waiting[id] = later
+	}
+
+	for i := range e.WatchResponses {
+		// This never blocks, because a stream has credit for only as many responses as its channel holds.
+		n.streams[e.WatchResponses[i].Stream].responses <- e.WatchResponses[i].Response
+	}
+	for lane, hasJob := range n.hasJob {
+		if n.core.HasJob(core.Lane(lane)) {
+			signal(hasJob)
+		}
+	}
+	n.wakeIn(e.Wake)
+	n.announceStage()
+
+	notes := e.Notes
+	n.mu.Unlock()
+	for _, note := range notes {
+		n.log(note)
+	}
+	return own, later
+}
+
+// signal puts a token into c, unless it holds one.
+func signal(c chan struct{}) {
+	select {
+	case c <- struct{}{}:
+	default:
+	}
+}
+
+func isClosed(c chan struct{}) bool {
+	select {
+	case <-c:
+		return true
+	default:
+		return false
+	}
+}
+
+// announceStage closes the channels for the stages that the core has reached.
+func (n *Node) announceStage() {
+	if n.core.IsStopping() && !isClosed(n.stopping) {
+		close(n.stopping)
+		n.endStreams()
+	}
+	if n.core.IsStopped() && !isClosed(n.stopped) {
+		close(n.stopped)
+	}
+}
+
+// publishStatus makes the status visible without the lock. The first one ends Open.
+func (n *Node) publishStatus() {
+	if !n.core.IsOpen() {
+		return
+	}
+
+	s, last := n.core.Status(), n.status.Load()
+	// Only Import changes the state without a log entry.
+	if last == nil || s.Index != last.Index || s.Applied != last.Applied || s.Size != last.Size ||
+		s.Revision != last.Revision || s.DiskFull != last.DiskFull {
+		n.status.Store(new(s))
+	}
+	if last == nil {
+		close(n.opened)
+	}
+}
+
+func (n *Node) log(note core.Note) {
+	switch level := slog.Level(note.Level); {
+	case !note.IsFrequent:
+		n.config.Log.Log(context.Background(), level, note.Message, note.Args...)
+	case level == slog.LevelInfo:
+		n.frequent.Info(note.Message, note.Args...)
+	default:
+		n.frequent.Warn(note.Message, note.Args...)
+	}
+}
+
+// wakeIn makes the timer fire after delay at the latest.
+func (n *Node) wakeIn(delay time.Duration) {
+	if delay == core.Never {
+		return
+	}
+
+	// The core's last reading of the clock is older than this one, and the slack keeps that from restarting the timer.
+	const slack = time.Millisecond
+	if at := time.Now().Add(delay); n.wakeAt.IsZero() || at.Add(min(delay, slack)).Before(n.wakeAt) {
+		n.wakeAt = at
+		n.timer.Reset(delay)
+	}
+}
+
+// runTimer wakes the core for its deadlines and its background work, until it has stopped.
+func (n *Node) runTimer() {
+	defer n.timer.Stop()
+	for {
+		select {
+		case <-n.stopped:
+			return
+		case <-n.timer.C:
+		}
+
+		n.input(func(c *core.Core) {
+			n.wakeAt = time.Time{}
+			c.Wake()
+		})
+	}
+}
+
+// Status implements server.Node.Status.
+func (n *Node) Status() core.Status {
+	s := *n.status.Load()
+	since := time.Duration(n.busySince.Load())
+	s.DiskStalled = since != 0 && time.Since(n.startTime)-since >= n.stallTime()
+	return s
 }
 
 // Identity implements server.Node.Identity.
-func (n *Node) Identity() Identity { return n.identity }
+func (n *Node) Identity() core.Identity { return n.core.Identity() }
+
+// KeepsAllHistory reports whether the node never compacts by itself.
+func (n *Node) KeepsAllHistory() bool {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return n.core.KeepsAllHistory()
+}
 
 // Stopped implements server.Node.Stopped.
-func (n *Node) Stopped() <-chan struct{} { return n.stopped }
-
-// fail stops the node with err as the cause, or nil for a clean shutdown. Only the first call has an effect.
-func (n *Node) fail(err error) {
-	n.stop.Do(func() {
-		n.err = err
-		close(n.stopped)
-	})
-}
+func (n *Node) Stopped() <-chan struct{} { return n.stopping }
 
 // Close implements server.Node.Close.
 func (n *Node) Close() error {
-	n.mu.Lock() // no step starts a worker after this
-	n.fail(nil)
-	n.mu.Unlock()
+	n.input((*core.Core).Close)
 	n.workers.Wait()
-	n.compactor.wait()
-	n.compactor.log.Flush()
-
-	err := n.err
-	if err == nil {
-		err = n.updateSyncMarker()
-	}
-	return cmp.Or(err, n.storage.Close())
+	n.frequent.Flush()
+	return n.core.Err()
 }

@@ -228,7 +228,7 @@ func TestVerify(t *testing.T) {
 func TestSnapshotsOnlyIfTheyFreeSpace(t *testing.T) {
 	useTmpfs(t)
 	const keys, valueBytes = 40, 100_000
-	c := Config{Dir: t.TempDir(), snapshotBytes: 2 * valueBytes}
+	c := Config{Dir: t.TempDir(), SnapshotBytes: 2 * valueBytes}
 	n := open(t, c)
 	for i := range keys {
 		put(t, n, fmt.Sprintf("k%02d", i), strings.Repeat("v", valueBytes))
@@ -245,19 +245,28 @@ func TestSnapshotsOnlyIfTheyFreeSpace(t *testing.T) {
 		awaitIdle(t, n)
 
 		snapshots := bytesIn(filepath.Join(c.Dir, "snapshot"))
-		logs := int64(0)
-		n.locked(func() { logs = n.logBytes })
+		logs := writtenLogBytes(t, c.Dir)
 		if got := int((snapshots + logs) / valueBytes); got != step.onDisk || (snapshots > valueBytes) != (got < keys) {
 			t.Errorf("%+v: %d bytes of snapshots and %d of log", step, snapshots, logs)
 		}
 	}
 }
 
+// writtenLogBytes returns the size of a directory's log, without the zeros that were only allocated.
+func writtenLogBytes(t *testing.T, dir string) (size int64) {
+	for name, data := range readImage(t, dir) {
+		if strings.HasPrefix(name, "log") {
+			size += int64(len(strings.TrimRight(string(data), "\x00")))
+		}
+	}
+	return size
+}
+
 // In WebAssembly, even large values load faster from a snapshot than from the log.
 func TestSnapshotsOfGrowthInWasm(t *testing.T) {
 	const valueBytes = 100_000
 	for _, wasm := range []bool{false, true} {
-		c := Config{Dir: t.TempDir(), snapshotBytes: 2 * valueBytes, wasm: wasm}
+		c := Config{Dir: t.TempDir(), SnapshotBytes: 2 * valueBytes, InWasm: wasm}
 		n := open(t, c)
 		for i := range 5 {
 			put(t, n, fmt.Sprint(i), strings.Repeat("v", valueBytes))
@@ -272,7 +281,7 @@ func TestSnapshotsOfGrowthInWasm(t *testing.T) {
 
 // Small values load faster from a snapshot than from the log, even if they came in large transactions.
 func TestSnapshotsOfSmallValues(t *testing.T) {
-	n := open(t, Config{snapshotBytes: 10_000})
+	n, disk := openGated(t, Config{SnapshotBytes: 10_000})
 	var txn kv.TxnRequest
 	for i := range 100 {
 		txn.Success = append(txn.Success, kv.PutRequest{Key: fmt.Sprint(i), Value: strings.Repeat("v", 256)})
@@ -282,16 +291,14 @@ func TestSnapshotsOfSmallValues(t *testing.T) {
 		awaitIdle(t, n)
 	}
 
-	n.locked(func() {
-		if n.snapshot.storeChanges < 200 {
-			t.Errorf("the last snapshot has %d of 300 changes", n.snapshot.storeChanges)
-		}
-	})
+	if saves := disk.saves.Load(); saves < 2 {
+		t.Errorf("3 transactions led to %d snapshots", saves)
+	}
 }
 
 // Snapshots replace the start of the log while the node serves, and a restart uses the newest one.
 func TestSnapshots(t *testing.T) {
-	c := Config{Dir: t.TempDir(), snapshotBytes: 10_000}
+	c := Config{Dir: t.TempDir(), SnapshotBytes: 10_000}
 	const incarnations, keys = 3, 200
 	for incarnation := range incarnations {
 		n := open(t, c)

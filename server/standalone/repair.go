@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"io/fs"
+	"math/rand/v2"
 	"os"
 	"slices"
 	"time"
@@ -14,6 +15,7 @@ import (
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/replica"
 	"github.com/castaway-kv/castaway/replica/wal"
+	"github.com/castaway-kv/castaway/server/core"
 	"github.com/castaway-kv/castaway/server/internal/files"
 	"github.com/castaway-kv/castaway/server/internal/files/osdisk"
 )
@@ -23,7 +25,7 @@ var ErrLosesAuth = errors.New("authentication might have been on, but the repair
 
 // RepairPlan mirrors server.RepairPlan, which documents the fields.
 type RepairPlan struct {
-	Damage                     *DamagedError
+	Damage                     *core.DamagedError
 	Revision                   kv.Revision
 	Keys                       int64
 	AuthEnabled                bool
@@ -69,7 +71,7 @@ func planRepair(dir *files.Offline) (*RepairPlan, error) {
 	r.KeptIn = replacement.KeptIn
 	r.Links = replacement.Links
 
-	if r.salvaged.identity, err = salvageIdentity(dir.Path()); err != nil {
+	if r.salvaged.identity, err = salvageIdentity(dir); err != nil {
 		return nil, err
 	}
 	if err := r.salvageState(); err != nil {
@@ -90,10 +92,10 @@ func (r *RepairPlan) Apply() error {
 func (r *RepairPlan) Close() error { return r.dir.Close() }
 
 // salvageIdentity returns the identity of a directory, or a new one if that is lost.
-func salvageIdentity(dir string) (Identity, error) {
-	identity, err := readIdentity(dir)
+func salvageIdentity(dir *files.Offline) (core.Identity, error) {
+	identity, err := core.ReadIdentity(dir)
 	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, files.ErrChecksum) {
-		return newIdentity(), nil
+		return core.NewIdentity(rand.Uint64), nil
 	}
 	return identity, err
 }
@@ -153,9 +155,10 @@ func (r *RepairPlan) salvageState() error {
 // showsAuth reports whether an entry enables authentication or comes from a client that has logged in. A client
 // certificate shows nothing, because it names a user even while authentication is off.
 func showsAuth(e raft.Entry) bool {
-	in, _ := decodeEntry("", &e) // an unknown request shows nothing
+	in, _ := replica.DecodeEntry(e.Data) // an unknown request shows nothing
 	request, _ := in.Request.(kv.AuthRequest)
-	return request.Action == kv.AuthEnable || in.Caller.Credential == auth.Token || in.Caller.Credential == auth.JWT
+	isLoggedIn := in.Caller.Credential == auth.Token || in.Caller.Credential == auth.JWT
+	return e.Kind == raft.Normal && (request.Action == kv.AuthEnable || isLoggedIn)
 }
 
 // isLastEntry reports whether the log and its marker are intact and end at index, so that a repair loses no write.
@@ -170,7 +173,7 @@ func isLastEntry(dir string, log files.Log, index raft.Index) bool {
 		return false
 	}
 	found := replica.ReportLog(recovered)
-	return found.Last == index && !found.Torn && findDamage(dir, log, found) == nil
+	return found.Last == index && !found.Torn && core.FindDamage(dir, log, found) == nil
 }
 
 // longestPrefix returns the parts of the newest recoverable state: a snapshot, which is zero for the empty state, and
@@ -201,7 +204,7 @@ func longestPrefix(snapshots []snapshotFile, entries []raft.Entry) (best snapsho
 // usableSnapshots returns the snapshots of a directory that are intact or can be corrected.
 func usableSnapshots(dir string, names []string) (usable []snapshotFile, err error) {
 	for _, name := range names {
-		s, ok := parseSnapshotName(name)
+		s, ok := core.ParseSnapshotName(name)
 		if !ok {
 			continue
 		}

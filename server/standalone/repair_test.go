@@ -51,8 +51,8 @@ func TestLogFromBeforeRepair(t *testing.T) {
 
 // After a crash, a new volume reuses the numbers of records that were not durable. These can't stand in for it.
 func TestLogFromBeforeCrash(t *testing.T) {
-	n := open(t, Config{Dir: t.TempDir(), syncMarkerDelay: time.Hour})
-	restarted := Config{Dir: crashImage(t, n, false), syncMarkerDelay: time.Hour}
+	n := open(t, Config{Dir: t.TempDir(), MarkerDelay: time.Hour})
+	restarted := Config{Dir: crashImage(t, n, false), MarkerDelay: time.Hour}
 	open(t, restarted)
 	put(t, n, "not durable", "v")
 
@@ -71,7 +71,7 @@ func TestRepairEveryDamage(t *testing.T) {
 	useTmpfs(t)
 	for _, snapshotBytes := range []int64{0, 100} {
 		t.Run(fmt.Sprint("snapshots after ", snapshotBytes), func(t *testing.T) {
-			n := open(t, Config{Dir: t.TempDir(), snapshotBytes: snapshotBytes})
+			n := open(t, Config{Dir: t.TempDir(), SnapshotBytes: snapshotBytes})
 			states := [][]kv.KeyValue{nil}
 			for i := range 3 {
 				put(t, n, fmt.Sprint("k", i%2), fmt.Sprint("v", i))

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"reflect"
@@ -15,6 +16,7 @@ import (
 	"github.com/castaway-kv/castaway/internal/depth"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/server/core"
 	"github.com/castaway-kv/castaway/server/internal/files"
 	"github.com/castaway-kv/castaway/server/internal/files/osdisk"
 )
@@ -159,8 +161,8 @@ func TestInterruptedRestore(t *testing.T) {
 	n := open(t, Config{})
 	put(t, n, "a", "1")
 	r := replacement{want: allPairs(t, n), command: func(dir *files.Offline) error {
-		store := initialStore{identity: newIdentity(), state: stateOf(t, n), last: raft.Position{Term: 1, Index: 1}}
-		store.historySetting, _ = prepareImport(store.state, 0)
+		store := initialStore{identity: core.NewIdentity(rand.Uint64), state: stateOf(t, n), last: raft.Position{Term: 1, Index: 1}}
+		store.historySetting, store.state.HistorySetting = store.state.HistorySetting, ""
 		return store.restore(dir, SafeRestart)
 	}}
 

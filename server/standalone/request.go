@@ -9,24 +9,15 @@ import (
 	"slices"
 
 	"github.com/castaway-kv/castaway/kv"
-	"github.com/castaway-kv/castaway/kv/mvcc"
-	"github.com/castaway-kv/castaway/replica"
+	"github.com/castaway-kv/castaway/kv/auth"
+	"github.com/castaway-kv/castaway/server/core"
 	"github.com/castaway-kv/castaway/server/frontend"
 )
 
-// Backpressure. A request waits before it enters the replica while one of these limits is reached.
-const (
-	// maxWaitingForWrite and maxWaitingForRead limit the requests that are in the replica without a reply, including
-	// those whose clients have given up. Reads and keep-alives have the higher limit, so that writes can't displace
-	// them.
-	maxWaitingForWrite, maxWaitingForRead = 4096, 16384
-	// maxUnsyncedBytes limits the log records that wait for a sync. It only delays writes above largeWriteBytes.
-	maxUnsyncedBytes, largeWriteBytes = 8 << 20, 4 << 10
-)
-
-// extraResponseBytes is how much larger than the store a response may be. So any range can be read, but a transaction
-// can't multiply a large one.
-const extraResponseBytes = 64 << 20
+// WithFullAccess implements server.WithFullAccess.
+func WithFullAccess(ctx context.Context) context.Context {
+	return frontend.WithCaller(ctx, func() auth.Caller { return core.FullAccess })
+}
 
 // Do implements server.Node.Do.
 func (n *Node) Do(ctx context.Context, request kv.Request) (kv.Response, error) {
@@ -90,40 +81,16 @@ func checkComparisons(request kv.Request) error {
 
 // MayHaveApplied implements server.MayHaveApplied.
 func MayHaveApplied(err error) bool {
-	return slices.ContainsFunc(
-		[]error{ErrStopped, kv.ErrTimeout, kv.ErrResponseLost, context.Canceled, context.DeadlineExceeded},
-		func(ambiguous error) bool { return errors.Is(err, ambiguous) })
+	return core.MayHaveApplied(err) || errors.Is(err, context.Canceled) || errors.Is(err, context.DeadlineExceeded)
 }
 
-// Started is a request between Start and Finish.
-type Started struct {
-	Request kv.Request
-	pending pendingReply
-}
+// execute is Execute without the interceptor.
+func (n *Node) execute(ctx context.Context, request kv.Request) (kv.Response, error) {
+	caller := frontend.Caller(ctx)
+	reply := n.call(ctx, func(c *core.Core, id uint64) { c.Submit(id, caller, request) })
 
-// Start is the first half of Execute, without the interceptor. It returns as soon as no later write can overtake the
-// request, so one goroutine can start many writes that keep their order and share a sync. Pass the result to Finish.
-func (n *Node) Start(ctx context.Context, request kv.Request) Started {
-	if err := cmp.Or(n.config.Limits.Validate(request), n.revokeExpired(ctx)); err != nil {
-		return Started{request, failed(err)}
-	}
-	return Started{request, n.propose(ctx, request)}
-}
-
-// Finish waits for the outcome of a started request. Call it once.
-func (n *Node) Finish(ctx context.Context, s Started) (kv.Response, error) {
-	request := s.Request
-	reply := n.awaitReply(ctx, s.pending)
-	n.logChange(ctx, request, reply.Err)
-	if reply.Err != nil {
-		return nil, reply.Err
-	}
-	if err := n.checkpointLease(ctx, reply.Response); err != nil {
-		return nil, err
-	}
-
-	limit := n.status.Load().Size + extraResponseBytes
-	runLongRead := func(read func()) error {
+	finisher := core.Finisher(n.status.Load().Size)
+	finisher.Run = func(read func()) error {
 		select {
 		case n.longReads <- struct{}{}:
 			defer func() { <-n.longReads }()
@@ -131,113 +98,40 @@ func (n *Node) Finish(ctx context.Context, s Started) (kv.Response, error) {
 			return ctx.Err()
 		case <-ctx.Done():
 			return ctx.Err()
-		case <-n.stopped:
-			return ErrStopped
+		case <-n.stopping:
+			return core.ErrStopped
 		}
 	}
-	response, err := mvcc.Finisher{MaxBytes: limit, Run: runLongRead}.Finish(reply.Response)
-	if errors.Is(err, kv.ErrResponseTooLarge) && !replica.IsRead(request) {
-		// The write has taken effect, so its error must not look like a refusal.
-		err = kv.ErrResponseLost
-	}
-	if err == nil {
-		n.holdForNextRead(request, response)
-	}
-	return response, err
+	return reply.Finish(finisher)
 }
 
-// logChange logs a change of the alarms, or of the users and roles, that has ended with err. That includes one whose
-// client has not waited for the outcome.
-func (n *Node) logChange(ctx context.Context, request kv.Request, err error) {
-	verb := "changed"
-	if err != nil {
-		verb = "may have changed"
-	}
-	if (err != nil && !MayHaveApplied(err)) || replica.IsRead(request) {
-		return
+// Defragment implements server.Node.Defragment.
+func (n *Node) Defragment(ctx context.Context) error { return n.call(ctx, (*core.Core).Defragment).Err }
+
+// call starts a call of the core under a new ID, and waits for its reply unless ctx ends first.
+func (n *Node) call(ctx context.Context, start func(c *core.Core, id uint64)) core.Reply {
+	if err := ctx.Err(); err != nil {
+		return core.Reply{Err: err}
 	}
 
-	switch request.(type) {
-	case kv.AuthRequest:
-		n.config.Log.Info(verb+" users or roles", "request", fmt.Sprint(request), "by", frontend.Caller(ctx).User)
-	case kv.AlarmRequest:
-		n.config.Log.Warn(verb+" an alarm", "request", fmt.Sprint(request), "data-dir", n.config.Dir,
-			"free-bytes", n.freeBytes.Load(), "size", n.Status().Size, "quota", n.config.Limits.Quota)
-	}
-}
-
-// propose passes a request to the replica once there is capacity for it.
-func (n *Node) propose(ctx context.Context, request kv.Request) pendingReply {
-	in := replica.Request{Request: request, Caller: frontend.Caller(ctx)}
-	var pending pendingReply
-	var err error
-	if replica.IsRead(request) {
-		hasCapacity := func() bool { return len(n.waiting) < maxWaitingForRead }
-		err = n.when(ctx, hasCapacity, func() { pending = n.submit(in, load{}) })
-	} else {
-		pending, err = n.submitWrite(ctx, in)
+	n.mu.Lock()
+	n.lastID++
+	id := n.lastID
+	start(n.core, id)
+	reply, later := n.dispatchAndUnlock(id)
+	if later == nil {
+		return reply
 	}
 
-	if err != nil {
-		return failed(err)
-	}
-	return pending
-}
-
-// load is what requests in the replica will add to the store: their puts, their encoded size, and their maxGrowth.
-type load struct{ puts, bytes, growth int64 }
-
-// add adds other to l, or subtracts it if sign is -1.
-func (l *load) add(other load, sign int64) {
-	l.puts += sign * other.puts
-	l.bytes += sign * other.bytes
-	l.growth += sign * other.growth
-}
-
-// waiter is a request that waits for a later step.
-type waiter struct {
-	replies chan<- replica.Reply
-	load    load
-}
-
-// pendingReply is the reply to a submitted request. If later isn't nil, the reply has yet to arrive there.
-type pendingReply struct {
-	reply replica.Reply
-	later <-chan replica.Reply
-}
-
-func failed(err error) pendingReply { return pendingReply{reply: replica.Reply{Err: err}} }
-
-// submit passes a request with the given load to the replica. The caller must hold n.mu.
-func (n *Node) submit(in replica.Request, l load) pendingReply {
-	n.lastTicket++
-	in.Ticket = n.lastTicket
-
-	// The reply may come in this very step, as for most reads.
-	for _, reply := range n.step(in).Replies {
-		if reply.Ticket == in.Ticket {
-			return pendingReply{reply: reply}
-		}
-	}
-
-	replies := make(chan replica.Reply, 1)
-	n.waiting[in.Ticket] = waiter{replies, l}
-	n.ahead.add(l, 1)
-	return pendingReply{later: replies}
-}
-
-// awaitReply waits for the reply to a submitted request. The caller must not hold n.mu.
-func (n *Node) awaitReply(ctx context.Context, pending pendingReply) replica.Reply {
-	if pending.later == nil {
-		return pending.reply
-	}
-	if len(pending.later) > 0 { // this saves a timer
-		return <-pending.later
-	}
-
-	reply, err := receive(ctx, n, pending.later)
-	if err != nil {
-		reply.Err = err
+	select {
+	case reply = <-later:
+		n.idleChannels.Put(later)
+	case <-ctx.Done():
+		reply.Err = ctx.Err()
+		n.input(func(c *core.Core) {
+			c.Cancel(id)
+			delete(n.waiting, id)
+		})
 	}
 	return reply
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math/rand/v2"
 	"os"
 	"time"
 
@@ -13,6 +14,7 @@ import (
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/replica"
 	"github.com/castaway-kv/castaway/replica/wal"
+	"github.com/castaway-kv/castaway/server/core"
 	"github.com/castaway-kv/castaway/server/internal/files"
 	"github.com/castaway-kv/castaway/server/internal/files/osdisk"
 )
@@ -24,13 +26,14 @@ var ErrNotEmpty = errors.New("the directory is not empty, and nothing was change
 const SafeRestart kv.Revision = -1
 
 // Restore implements server.Restore.
-func Restore(path string, state *machine.Machine, bump kv.Revision) (err error) {
-	store := initialStore{identity: newIdentity(), state: state, last: raft.Position{Term: 1, Index: 1}}
-	if store.historySetting, err = prepareImport(state, max(0, bump)); err != nil {
+func Restore(path string, state *machine.Machine, bump kv.Revision) error {
+	store := initialStore{identity: core.NewIdentity(rand.Uint64), state: state, last: raft.Position{Term: 1, Index: 1}}
+	if err := core.PrepareImport(state, max(0, bump)); err != nil {
 		return err
 	}
 	// etcd's snapshots have no setting, and a program's default mustn't discard their history.
-	store.historySetting = cmp.Or(store.historySetting, Compaction{KeepAll: true}.encode())
+	store.historySetting = cmp.Or(state.HistorySetting, core.Compaction{KeepAll: true}.Encode())
+	state.HistorySetting = "" // a directory keeps it in files.HistoryFile
 
 	dir, err := files.OpenOffline(path, osdisk.Disk{}, nil)
 	if err != nil {
@@ -76,9 +79,9 @@ func (s *initialStore) restore(dir *files.Offline, bump kv.Revision) error {
 
 // initialStore is what a restore or a repair writes: a snapshot, and a new log that begins after it.
 type initialStore struct {
-	identity Identity
+	identity core.Identity
 	state    *machine.Machine
-	// historySetting is the content of historyFile, or "" in a repair, which leaves that file alone.
+	// historySetting is the content of files.HistoryFile, or "" in a repair, which leaves that file alone.
 	historySetting string
 	// last is the position of the snapshot in the Raft log. Its index is not 0, which would mean that there is none.
 	last raft.Position
@@ -86,13 +89,13 @@ type initialStore struct {
 
 // encode writes the snapshot to w, and returns the first record of the log.
 func (s *initialStore) encode(w io.Writer) (raft.Base, error) {
-	backup := replica.Backup{Last: s.last, Members: raft.Configuration{Voters: []raft.ID{memberID}}}
+	backup := replica.Backup{Last: s.last, Members: core.Members()}
 	return backup.Bootstrap(s.state, w)
 }
 
 // write durably fills an empty directory.
 func (s *initialStore) write(dir *files.Dir) error {
-	if err := writeSmallFiles(dir, s.identity); err != nil {
+	if err := core.WriteSmallFiles(dir, s.identity); err != nil {
 		return err
 	}
 	if s.historySetting != "" {
@@ -104,12 +107,12 @@ func (s *initialStore) write(dir *files.Dir) error {
 	var base raft.Base
 	if err := dir.SaveSnapshot(func(w io.Writer) (name string, err error) {
 		base, err = s.encode(w)
-		return snapshotName(&base.Snapshot), err
+		return core.SnapshotName(&base.Snapshot), err
 	}); err != nil {
 		return err
 	}
 
-	writer := wal.NewWriter(s.identity.checksum())
+	writer := wal.NewWriter(s.identity.Checksum())
 	log := []wal.Encoded{writer.Append(base), writer.AppendStart(1)}
 	if err := dir.Append(log); err != nil {
 		return err
@@ -117,7 +120,7 @@ func (s *initialStore) write(dir *files.Dir) error {
 	if err := dir.Sync(); err != nil {
 		return err
 	}
-	marker := s.identity.marker(log[len(log)-1])
+	marker := s.identity.Marker(log[len(log)-1])
 	marker.HadAuth = new(s.state.Auth()).Enabled()
 	return dir.Mark(marker)
 }

@@ -13,7 +13,6 @@ import (
 	"time"
 
 	"github.com/castaway-kv/castaway/kv"
-	"github.com/castaway-kv/castaway/replica"
 	"github.com/castaway-kv/castaway/replica/wal"
 	"github.com/castaway-kv/castaway/server/internal/files"
 	"github.com/castaway-kv/castaway/server/internal/files/osdisk"
@@ -77,12 +76,11 @@ func (r *snapshotRun) step(name string, do func() error) error {
 func (r *snapshotRun) snapshot(withPut bool) {
 	n := r.node
 	r.backgroundSteps = nil
-	n.locked(func() {
-		if withPut {
-			n.submit(replica.Request{Request: r.nextPut()}, load{})
-		}
-		n.step(replica.TakeSnapshot{})
-	})
+	if withPut {
+		startSnapshot(n, r.nextPut())
+	} else {
+		startSnapshot(n)
+	}
 	awaitIdle(r.t, n)
 	r.inBackground = false
 
@@ -105,7 +103,7 @@ func TestCrashAtEveryStepOfASnapshot(t *testing.T) {
 	for _, putsMeanwhile := range []bool{false, true} {
 		synctest.Test(t, func(t *testing.T) {
 			r := &snapshotRun{t: t, putsMeanwhile: putsMeanwhile}
-			r.node = open(t, Config{Dir: t.TempDir(), syncMarkerDelay: time.Hour, open: func(dir string) (_ storage, err error) {
+			r.node = open(t, Config{Dir: t.TempDir(), MarkerDelay: time.Hour, open: func(dir string) (_ storage, err error) {
 				r.Dir, err = files.OpenWith(dir, files.Options{Disk: osdisk.Disk{}, Hook: r.step})
 				return r, err
 			}})
@@ -173,9 +171,9 @@ func (s *meteredStorage) InsertCheckpoint(r wal.Encoded) error { return s.Append
 func TestWritesDuringASnapshotAreLoggedOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		disk := &meteredStorage{gatedStorage: newGatedStorage()}
-		n := open(t, Config{snapshotBytes: 1 << 30, open: func(string) (storage, error) { return disk, nil }})
+		n := open(t, Config{SnapshotBytes: 1 << 30, open: func(string) (storage, error) { return disk, nil }})
 		disk.snapshotGate <- struct{}{}
-		n.locked(func() { n.step(replica.TakeSnapshot{}) })
+		startSnapshot(n)
 
 		const puts = 20
 		for i := range puts {
@@ -184,21 +182,21 @@ func TestWritesDuringASnapshotAreLoggedOnce(t *testing.T) {
 		<-disk.snapshotGate
 		awaitIdle(t, n)
 
-		if got := disk.logBytes.Load() >> 20; got != puts || n.snapshot.newest.Size == 0 {
-			t.Errorf("%d puts of 1 MiB logged %d MiB, with the snapshot %+v", puts, got, n.snapshot.newest)
+		if got := disk.logBytes.Load() >> 20; got != puts || disk.saves.Load() == 0 {
+			t.Errorf("%d puts of 1 MiB logged %d MiB, with %d snapshots", puts, got, disk.saves.Load())
 		}
 	})
 }
 
 // steppedStorage keeps nothing, and needs a token for each snapshot.
 type steppedStorage struct {
-	nopStorage
+	NopStorage
 	tokens chan struct{}
 }
 
 func (s steppedStorage) SaveSnapshot(save func(io.Writer) (string, error)) error {
 	<-s.tokens
-	return s.nopStorage.SaveSnapshot(save)
+	return s.NopStorage.SaveSnapshot(save)
 }
 
 // If each snapshot is due as soon as the previous one ends, Defragment waits only for the first that began after it.
@@ -206,10 +204,11 @@ func TestDefragmentAmongConstantSnapshots(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		disk := steppedStorage{tokens: make(chan struct{})}
 		defer close(disk.tokens)
-		n := open(t, Config{open: func(string) (storage, error) { return disk, nil }})
+		n := open(t, Config{SnapshotBytes: 1000, InWasm: true, open: func(string) (storage, error) { return disk, nil }})
+		size := 1000
 		makeSnapshotDue := func() {
-			put(t, n, "k", "")
-			n.locked(func() { n.snapshot.replayCost = 2 * minSnapshotLogBytes })
+			size *= 4
+			put(t, n, "k", strings.Repeat("v", size))
 		}
 
 		makeSnapshotDue()

@@ -6,14 +6,13 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
-	"time"
+	"path/filepath"
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/machine"
-	"github.com/castaway-kv/castaway/kv/mvcc"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/replica"
-	"github.com/castaway-kv/castaway/replica/wal"
+	"github.com/castaway-kv/castaway/server/core"
 	"github.com/castaway-kv/castaway/server/internal/files"
 	"github.com/castaway-kv/castaway/server/internal/files/osdisk"
 )
@@ -47,96 +46,43 @@ func verify(dir *files.Offline) (r Report, err error) {
 		return r, err
 	}
 
-	identity, err := checkSmallFiles(path, &log)
+	found, err := core.Recover(path, dir, log)
 	if err != nil {
 		return r, err
 	}
-	recovered, err := wal.RecoverScanned(log.Segments, wal.StandardRules())
-	if err != nil {
-		return r, asDamagedError(path, log, err)
-	}
-	if err := findDamage(path, log, replica.ReportLog(recovered)); err != nil {
-		return r, err
-	}
-	if identity == (Identity{}) {
+	if found.Identity == (core.Identity{}) {
 		return r, fmt.Errorf("server: %s is not a data directory of castaway: %s: %w",
 			path, files.IdentityFile, fs.ErrNotExist)
 	}
-
-	var snapshot snapshotFile
-	if recovered.Base != nil { // otherwise nothing was ever acknowledged
-		snapshot.Snapshot = recovered.Base.Snapshot
-	}
-	if _, r, err = replay(path, snapshot, logEntries(recovered)); err != nil {
+	if _, r, err = replay(path, snapshotFile{Snapshot: found.Base.Snapshot}, found.Base.Entries); err != nil {
 		return r, err
 	}
 
-	tail, err := log.ReadTail(recovered.End)
+	tail, err := log.ReadTail(found.Log.End)
 	r.Bytes, r.Torn = log.Size(), tail.WrittenBytes()
 	return r, err
 }
 
 // replay applies entries to a snapshot in dir, and returns the resulting state with its description.
 func replay(dir string, snapshot snapshotFile, entries []raft.Entry) (*machine.Machine, Report, error) {
-	config := machine.DefaultConfig(1)
-	// Logged requests have passed the quota and the limits already. A node applies its minimum TTL at each start.
-	config.Quota = -1
-	config.Limits = unlimited
-	config.Lease.MinTTL = 1
+	config := core.MachineConfig(1, 0)
+	config.Lease.MinTTL = 1 // a node applies its own at each start
 	state, err := snapshot.load(dir, config)
+	if err == nil {
+		err = core.Replay(dir, state, entries)
+	}
 	if err != nil {
-		return nil, Report{}, snapshotError(dir, "the snapshot "+snapshotName(&snapshot.Snapshot), err)
+		return nil, Report{}, err
 	}
 
-	r := Report{Entries: len(entries), Last: snapshot.Last}
-	for _, e := range entries {
-		r.Last = e.Position()
-		in, err := decodeEntry(dir, &e)
-		if err != nil {
-			return nil, Report{}, err
-		}
-		if in.Request == nil {
-			continue
-		}
-
-		// A request that fails now also failed originally. Without a budget, its reads are never executed.
-		if state.Authorize(in.Caller, in.Request) == nil {
-			_, _ = state.ApplyWithin(time.Duration(0), in.Request, new(mvcc.Budget))
-		}
+	r := Report{
+		Entries: len(entries), Last: snapshot.Last,
+		Revision: state.Store().Revision(), Keys: state.Store().Len(), AuthEnabled: new(state.Auth()).Enabled(),
 	}
-
-	r.Revision = state.Store().Revision()
-	r.Keys = state.Store().Len()
-	r.AuthEnabled = new(state.Auth()).Enabled()
+	if len(entries) > 0 {
+		r.Last = entries[len(entries)-1].Position()
+	}
 	return state, r, nil
-}
-
-// decodeEntry returns the request in an entry of dir's log, or a zero Request if the entry is one of Raft's own. Since
-// the entry has passed its checksum, a request that doesn't decode must be of a kind that a later version added.
-func decodeEntry(dir string, e *raft.Entry) (replica.Request, error) {
-	if e.Kind != raft.Normal {
-		return replica.Request{}, nil
-	}
-
-	in, err := replica.DecodeEntry(e.Data)
-	if err != nil {
-		return in, fmt.Errorf("server: %s: entry %d of the log contains an unknown request, so %w",
-			dir, e.Index, ErrUnknownVersion)
-	}
-	return in, nil
-}
-
-// logEntries returns all Raft entries in log. It ignores truncations, which never occur in a single-member cluster.
-func logEntries(log *wal.Recovery) (all []raft.Entry) {
-	if log.Base != nil {
-		all = log.Base.Entries
-	}
-	for _, record := range log.Tail {
-		if x, ok := record.(*raft.Append); ok {
-			all = append(all, x.Entries...)
-		}
-	}
-	return all
 }
 
 // snapshotFile is a snapshot in a data directory. The zero value stands for the empty state.
@@ -148,17 +94,15 @@ type snapshotFile struct {
 
 // load reads the snapshot as a node does.
 func (s *snapshotFile) load(dir string, config machine.Config) (*machine.Machine, error) {
-	switch {
-	case s.Last.Index == 0:
-		return machine.New(config), nil
-	case s.corrected != nil:
+	if s.corrected != nil {
 		return replica.LoadSnapshot(config, s.Snapshot, bytes.NewReader(s.corrected))
 	}
+	return core.LoadSnapshot(dir, config, s.Snapshot, func(string) (files.File, error) {
+		return withChecksum(os.Open(snapshotPath(dir, &s.Snapshot)))
+	})
+}
 
-	file, err := os.Open(snapshotPath(dir, &s.Snapshot))
-	if err != nil {
-		return nil, err
-	}
-	defer file.Close() //nolint:errcheck // read-only
-	return replica.LoadSnapshot(config, s.Snapshot, checksumInBackground(file, s.Size))
+// snapshotPath is the path of a snapshot's file in the data directory dir.
+func snapshotPath(dir string, s *raft.Snapshot) string {
+	return filepath.Join(dir, "snapshot", core.SnapshotName(s))
 }

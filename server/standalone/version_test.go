@@ -7,6 +7,7 @@ import (
 	"hash/crc32"
 	"io"
 	"io/fs"
+	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"reflect"
@@ -18,6 +19,7 @@ import (
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/replica"
 	"github.com/castaway-kv/castaway/replica/wal"
+	"github.com/castaway-kv/castaway/server/core"
 	"github.com/castaway-kv/castaway/server/internal/files"
 	"github.com/castaway-kv/castaway/server/internal/files/osdisk"
 )
@@ -41,11 +43,11 @@ func writeStore(t *testing.T, dir string, snapshot []byte, entries ...raft.Entry
 	t.Helper()
 	checksum, _ := replica.SnapshotChecksum(bytes.NewReader(snapshot))
 	base := raft.Base{Term: 1, Entries: entries, Snapshot: raft.Snapshot{
-		Last: raft.Position{Term: 1, Index: 1}, Members: raft.Configuration{Voters: []raft.ID{memberID}},
+		Last: raft.Position{Term: 1, Index: 1}, Members: raft.Configuration{Voters: []raft.ID{core.MemberID}},
 		Size: uint64(len(snapshot)), Checksum: checksum,
 	}}
-	identity := newIdentity()
-	writer := wal.NewWriter(identity.checksum())
+	identity := core.NewIdentity(rand.Uint64)
+	writer := wal.NewWriter(identity.Checksum())
 
 	d, err := files.OpenWith(dir, files.Options{Disk: osdisk.Disk{}})
 	if err != nil {
@@ -53,10 +55,10 @@ func writeStore(t *testing.T, dir string, snapshot []byte, entries ...raft.Entry
 	}
 	if err := errors.Join(
 		d.Load(func(files.Log) error { return nil }),
-		writeSmallFiles(d, identity),
+		core.WriteSmallFiles(d, identity),
 		d.SaveSnapshot(func(w io.Writer) (string, error) {
 			_, err := w.Write(snapshot)
-			return snapshotName(&base.Snapshot), err
+			return core.SnapshotName(&base.Snapshot), err
 		}),
 		d.Append([]wal.Encoded{writer.Append(base), writer.AppendStart(1)}),
 		d.Close(),

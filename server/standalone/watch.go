@@ -9,7 +9,7 @@ import (
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/watch"
-	"github.com/castaway-kv/castaway/replica"
+	"github.com/castaway-kv/castaway/server/core"
 	"github.com/castaway-kv/castaway/server/frontend"
 )
 
@@ -73,54 +73,51 @@ func (s *nodeStream) nextEvents() ([]kv.Event, error) {
 
 // endError returns an error once the stream's context has ended, or the node has stopped.
 func (s *nodeStream) endError() error {
-	if s.ctx.Err() == nil && s.node.isStopped() {
-		return ErrStopped
+	if s.ctx.Err() == nil && isClosed(s.node.stopping) {
+		return core.ErrStopped
 	}
 	return s.ctx.Err()
 }
 
-// watchBufferLen is how many responses a stream's channel holds. Further ones wait in the replica, or in the store's
+// watchBufferLen is how many responses a stream's channel holds. Further ones wait in the core, or in the store's
 // history.
 const watchBufferLen = 16
 
 // nodeStream implements frontend.WatchStream for a Node. It is safe for concurrent use.
 type nodeStream struct {
 	node *Node
-	// number is the stream's ID in the replica.
-	number    uint64
-	client    watch.ClientID
+	// stream is the core's side, or nil once the stream has ended. Node.mu guards it.
+	stream    *watch.Stream
 	ctx       context.Context // it identifies the caller of each new watcher
 	responses chan watch.Response
-	// numSent counts the calls of Next for which the replica has not been given credit yet.
+	// numSent counts the calls of Next for which the core has not been given credit yet.
 	numSent atomic.Int64
-	// credited signals AwaitCapacity that the replica has been given credit, or that the stream has ended.
+	// credited signals AwaitCapacity that the core has been given credit, or that the stream has ended.
 	credited chan struct{}
-	// open is set once the replica has created the stream. Node.mu guards it.
-	open bool
 }
 
 // openStream opens a watch stream without watchers. The caller must close it.
 func (n *Node) openStream(ctx context.Context) *nodeStream {
 	s := &nodeStream{node: n, responses: make(chan watch.Response, watchBufferLen), credited: make(chan struct{}, 1)}
 	s.ctx = ctx
-	s.client = frontend.ClientID(ctx)
 
-	if !n.locked(func() {
-		n.lastStream++
-		s.number = n.lastStream
-		n.streams[s.number] = s
-	}) {
-		// The node has stopped, so the stream ends at once.
-		close(s.responses)
-	}
+	n.input(func(c *core.Core) {
+		if !c.IsOpen() {
+			close(s.responses)
+			return
+		}
+		n.lastID++
+		s.stream = c.Watches().OpenAs(watch.StreamID(n.lastID), frontend.ClientID(ctx))
+		s.stream.Grant(watchBufferLen)
+		n.streams[s.stream.ID()] = s
+	})
 	return s
 }
 
-// endStreams ends all watch streams of a node that has stopped.
+// endStreams ends all watch streams of a node that has stopped. The caller must hold n.mu.
 func (n *Node) endStreams() {
-	n.mu.Lock()
-	defer n.mu.Unlock()
 	for _, s := range n.streams {
+		s.stream = nil
 		close(s.responses)
 	}
 	clear(n.streams)
@@ -130,9 +127,9 @@ func (n *Node) endStreams() {
 func (s *nodeStream) Responses() <-chan watch.Response { return s.responses }
 
 // Err returns ErrStopped, because a stream only ends when the node stops.
-func (*nodeStream) Err() error { return ErrStopped }
+func (*nodeStream) Err() error { return core.ErrStopped }
 
-// Next acknowledges one response. The replica is told once the channel is empty, which saves a step for each of the
+// Next acknowledges one response. The core is told once the channel is empty, which saves an input for each of the
 // other responses.
 func (s *nodeStream) Next() {
 	s.numSent.Add(1)
@@ -140,70 +137,60 @@ func (s *nodeStream) Next() {
 		return
 	}
 
-	s.step(replica.WatchCredit{Stream: s.number, N: int(s.numSent.Swap(0))})
-	s.signalCredit()
-}
-
-// signalCredit makes AwaitCapacity look at the stream again.
-func (s *nodeStream) signalCredit() {
-	select {
-	case s.credited <- struct{}{}:
-	default: // a signal is already pending
-	}
+	s.input(func(stream *watch.Stream) { stream.Grant(int(s.numSent.Swap(0))) })
+	signal(s.credited)
 }
 
 // AwaitCapacity blocks while the reader has left many responses to its requests unread, and the stream is open. It
 // returns ErrStopped or the context's error. Only one goroutine may call it at a time.
 func (s *nodeStream) AwaitCapacity(ctx context.Context) error {
-	// locked returns false once the node has stopped.
-	for congested := false; s.node.locked(func() { congested = s.node.replica.WatchCongested(s.number) }); {
-		if !congested {
+	for !isClosed(s.node.stopping) {
+		isCongested := false
+		s.input(func(stream *watch.Stream) { isCongested = stream.Congested() })
+		if !isCongested {
 			return nil
 		}
 
 		select {
 		case <-s.credited:
-		case <-s.node.stopped:
+		case <-s.node.stopping:
 		case <-ctx.Done():
 			return ctx.Err()
 		}
 	}
-	return ErrStopped
+	return core.ErrStopped
 }
 
 // Create adds a watcher. The first response about it says that it was created, or why not.
 func (s *nodeStream) Create(r watch.CreateRequest) {
 	caller := frontend.Caller(s.ctx)
-	s.node.locked(func() {
-		if s.node.streams[s.number] == nil {
-			return // the replica would open the closed stream again, and nobody would close it
-		}
-
-		s.node.step(replica.WatchCreate{Stream: s.number, Client: s.client, Create: r, Caller: caller})
-		if !s.open {
-			s.open = true // the replica has just created the stream
-			s.node.step(replica.WatchCredit{Stream: s.number, N: watchBufferLen})
-		}
-	})
+	s.input(func(stream *watch.Stream) { s.node.core.Watch(stream, caller, r) })
 }
 
 // Cancel removes a watcher. There is a response if the stream has one with that ID.
-func (s *nodeStream) Cancel(id watch.ID) { s.step(replica.WatchCancel{Stream: s.number, ID: id}) }
+func (s *nodeStream) Cancel(id watch.ID) { s.input(func(stream *watch.Stream) { stream.Cancel(id) }) }
 
 // RequestProgress requests a notification that all events so far have been sent. There is none while a watcher lags.
-func (s *nodeStream) RequestProgress() { s.step(replica.WatchProgress{Stream: s.number}) }
+func (s *nodeStream) RequestProgress() { s.input((*watch.Stream).RequestProgress) }
 
 // Tick sends a progress notification to each watcher that requested them and has had no events since the last one.
-func (s *nodeStream) Tick() { s.step(replica.WatchTick{Stream: s.number}) }
+func (s *nodeStream) Tick() { s.input((*watch.Stream).Tick) }
 
 // Close removes all watchers. There are no more responses.
 func (s *nodeStream) Close() {
-	s.node.locked(func() {
-		s.node.step(replica.WatchClose{Stream: s.number})
-		delete(s.node.streams, s.number)
+	s.input(func(stream *watch.Stream) {
+		delete(s.node.streams, stream.ID())
+		stream.Close()
+		s.stream = nil
 	})
-	s.signalCredit()
+	signal(s.credited)
 }
 
-// step passes an input to the replica, unless the node has stopped.
-func (s *nodeStream) step(in replica.Input) { s.node.locked(func() { s.node.step(in) }) }
+// input calls f with the core's side of the stream, unless that has ended.
+func (s *nodeStream) input(f func(*watch.Stream)) {
+	s.node.input(func(*core.Core) {
+		if s.stream != nil {
+			f(s.stream)
+		}
+	})
+}

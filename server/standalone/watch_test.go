@@ -12,6 +12,7 @@ import (
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/watch"
+	"github.com/castaway-kv/castaway/server/core"
 	"github.com/castaway-kv/castaway/server/frontend"
 )
 
@@ -85,9 +86,9 @@ func TestCreateAfterClose(t *testing.T) {
 	w := n.OpenStream(t.Context())
 	w.Close()
 	w.Create(watch.CreateRequest{Key: "a"})
-	n.locked(func() {
-		if n.replica.Machine().Watches().Stream(1) != nil {
-			t.Error("the replica has a stream")
+	n.input(func(c *core.Core) {
+		if c.Watches().Stream(1) != nil {
+			t.Error("the core has a stream")
 		}
 	})
 }

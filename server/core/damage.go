@@ -1,11 +1,11 @@
-package standalone
+package core
 
 import (
 	"errors"
-	"fmt"
 	"io/fs"
 	"path/filepath"
 
+	"github.com/castaway-kv/castaway/internal/say"
 	"github.com/castaway-kv/castaway/internal/syntax"
 	"github.com/castaway-kv/castaway/kv/mvcc"
 	"github.com/castaway-kv/castaway/replica"
@@ -22,7 +22,7 @@ type DamagedError struct {
 }
 
 func (e *DamagedError) Error() string {
-	return fmt.Sprintf("server: %s is damaged: %s; nothing was changed; castaway repair %s says what can be saved",
+	return say.Sprintf("server: %s is damaged: %s; nothing was changed; castaway repair %s says what can be saved",
 		e.Dir, e.Detail, syntax.ShellQuote(e.Dir))
 }
 
@@ -34,31 +34,31 @@ const mixedFilesAdvice = "so a file is from another directory or backup " +
 // contradict each other. It returns other errors unchanged.
 func asDamagedError(dir string, log files.Log, err error) error {
 	if x, ok := errors.AsType[*wal.NoBaseError](err); ok {
-		return &DamagedError{dir, fmt.Sprintf(
+		return &DamagedError{dir, say.Sprintf(
 			"the records of the log before record %d are damaged or missing: see %s before byte %d",
 			x.First, log.Files[x.Segment], x.Offset)}
 	}
 	if x, ok := errors.AsType[*wal.ContradictionError](err); ok {
-		return &DamagedError{dir, fmt.Sprintf("record %d, in %s at byte %d, is intact, but %v "+
+		return &DamagedError{dir, say.Sprintf("record %d, in %s at byte %d, is intact, but %v "+
 			"(unless the files of two directories were mixed, this is a bug: please report it)",
 			x.Number, log.Files[x.Segment], x.Offset, x.Reason)}
 	}
 	return err
 }
 
-// snapshotError describes the failure to load the named snapshot. It is a *DamagedError only if the file is missing or
+// SnapshotError describes the failure to load the named snapshot. It is a *DamagedError only if the file is missing or
 // has wrong contents. After any other error, such as a lack of permission, the data may well be intact.
-func snapshotError(dir, name string, err error) error {
+func SnapshotError(dir, name string, err error) error {
 	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, mvcc.ErrDamaged) || errors.Is(err, replica.ErrChecksum) {
-		return &DamagedError{dir, fmt.Sprintf("%s, on which the log depends: %v", name, err)}
+		return &DamagedError{dir, say.Sprintf("%s, on which the log depends: %v", name, err)}
 	}
-	return fmt.Errorf("server: %s: reading %s: %w", dir, name, err)
+	return say.Errorf("server: %s: reading %s: %w", dir, name, err)
 }
 
 // checkSmallFiles returns the identity of a directory, which is zero if it is new. It returns a *DamagedError unless
-// the marker and the identity are as a node may have left them beside log. Only then can findDamage trust the marker.
-func checkSmallFiles(dir string, log *files.Log) (Identity, error) {
-	identity, identityErr := readIdentity(dir)
+// the marker and the identity are as a node may have left them beside log. Only then can FindDamage trust the marker.
+func checkSmallFiles(dir string, reader FileReader, log *files.Log) (Identity, error) {
+	identity, identityErr := ReadIdentity(reader)
 	hasIdentity := !errors.Is(identityErr, fs.ErrNotExist)
 	hasData := log.NewestVolume > 0 || len(log.Snapshots) > 0
 	for _, f := range []struct {
@@ -70,7 +70,7 @@ func checkSmallFiles(dir string, log *files.Log) (Identity, error) {
 		{files.MarkerFile, "records where the log ended", log.MarkerErr, hasData || hasIdentity},
 		{files.IdentityFile, "holds the cluster and member IDs", identityErr, hasData},
 	} {
-		file := fmt.Sprintf("%s, which %s,", filepath.Join(dir, f.name), f.purpose)
+		file := say.Sprintf("%s, which %s,", filepath.Join(dir, f.name), f.purpose)
 		switch isMissing := errors.Is(f.err, fs.ErrNotExist); {
 		case isMissing && f.isRequired:
 			return Identity{}, &DamagedError{dir, file + " is missing"}
@@ -85,36 +85,33 @@ func checkSmallFiles(dir string, log *files.Log) (Identity, error) {
 		return Identity{}, &DamagedError{dir, filepath.Join(dir, files.MarkerFile) + " is older than the log"}
 	}
 	if hasIdentity && log.Marker.Cluster != identity.Cluster {
-		return Identity{}, &DamagedError{dir, fmt.Sprintf("%s and %s have different cluster IDs, %s",
+		return Identity{}, &DamagedError{dir, say.Sprintf("%s and %s have different cluster IDs, %s",
 			files.MarkerFile, files.IdentityFile, mixedFilesAdvice)}
 	}
 	return identity, nil
 }
 
-// findDamage returns a *DamagedError if synced data is missing from a directory.
-func findDamage(dir string, log files.Log, found replica.OpenReport) error {
+// FindDamage returns a *DamagedError if synced data is missing from a directory.
+func FindDamage(dir string, log files.Log, found replica.OpenReport) error {
 	if x := found.Loss; x != nil {
-		return &DamagedError{dir, fmt.Sprintf(
+		return &DamagedError{dir, say.Sprintf(
 			"record %d is damaged or missing: it should be in %s at byte %d, and record %d proves that it was synced",
 			x.Number, log.Files[x.Segment], x.Offset, x.Proof)}
-	}
-	if found.SnapshotErr != nil {
-		return snapshotError(dir, "the snapshot", found.SnapshotErr)
 	}
 	// Recovery starts at the newest intact checkpoint, so any later one is damaged. The older files can't stand in for
 	// it, because they lack the data of an import.
 	if file := log.FindCheckpoint(baseNumber(found), found.Records); file != "" {
-		return &DamagedError{dir, fmt.Sprintf("the checkpoint in %s is corrupt", file)}
+		return &DamagedError{dir, say.Sprintf("the checkpoint in %s is corrupt", file)}
 	}
 
 	if found.Records < log.Marker.Record {
-		return &DamagedError{dir, fmt.Sprintf(
+		return &DamagedError{dir, say.Sprintf(
 			"its log was synced up to record %d, and is intact only up to record %d%s",
 			log.Marker.Record, found.Records, formatLogEnd(log, found.End))}
 	}
 	// Record numbers are used again after a repair or a torn write, so an older log can reach the marker.
 	if volume := log.Marker.Volume; log.NewestVolume < volume && found.Records >= volume {
-		return &DamagedError{dir, fmt.Sprintf(
+		return &DamagedError{dir, say.Sprintf(
 			"the directory of its log that begins with record %d is missing", volume)}
 	}
 	// A crash during the first start leaves a marker with a checksum, and no record that could confirm it.
@@ -122,7 +119,7 @@ func findDamage(dir string, log files.Log, found replica.OpenReport) error {
 	// The checksum before an inserted checkpoint is synthetic. It's never compared here, but only because startVolume
 	// in package files advanced the marker to the checkpoint's number when the log was split.
 	if found.Records > 0 && !found.CRCs.Has(log.Marker.Record, log.Marker.RecordCRC) {
-		return &DamagedError{dir, fmt.Sprintf("its log is not the one that %s describes, %s",
+		return &DamagedError{dir, say.Sprintf("its log is not the one that %s describes, %s",
 			files.MarkerFile, mixedFilesAdvice)}
 	}
 	if found.Torn {
@@ -131,14 +128,14 @@ func findDamage(dir string, log files.Log, found replica.OpenReport) error {
 			return err
 		}
 		if !tail.IsTorn() {
-			return &DamagedError{dir, fmt.Sprintf("record %d was written to its end, and then damaged%s",
+			return &DamagedError{dir, say.Sprintf("record %d was written to its end, and then damaged%s",
 				found.Records+1, formatLogEnd(log, found.End))}
 		}
 	}
 
 	for _, name := range log.Snapshots {
-		if s, ok := parseSnapshotName(name); ok && s.Last.Index > found.Last {
-			return &DamagedError{dir, fmt.Sprintf("the snapshot %s includes entry %d, but the log ends with entry %d",
+		if s, ok := ParseSnapshotName(name); ok && s.Last.Index > found.Last {
+			return &DamagedError{dir, say.Sprintf("the snapshot %s includes entry %d, but the log ends with entry %d",
 				name, s.Last.Index, found.Last)}
 		}
 	}
@@ -153,5 +150,5 @@ func formatLogEnd(log files.Log, end wal.LogEnd) string {
 	if len(log.Files) == 0 {
 		return ""
 	}
-	return fmt.Sprintf(": see %s from byte %d on", log.Files[end.Segment], end.Size)
+	return say.Sprintf(": see %s from byte %d on", log.Files[end.Segment], end.Size)
 }

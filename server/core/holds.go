@@ -1,8 +1,8 @@
-package standalone
+package core
 
 import (
 	"cmp"
-	"hash/maphash"
+	"hash/crc32"
 	"maps"
 	"slices"
 	"time"
@@ -17,7 +17,9 @@ import (
 // Therefore a hold is limited in time and in bytes.
 type hold struct {
 	revision kv.Revision
-	expires  time.Time
+	expires  time.Duration
+	// number orders the holds of one revision by their start.
+	number int
 	// budget is what the budget of the history was when the hold began.
 	budget int64
 	// extraBytes is how far the history from the held revision on may exceed the larger of that budget and the current
@@ -58,105 +60,108 @@ var (
 	singleReadTerms = holdTerms{shortHold, 0, maxHoldsForSingleReads, false}
 )
 
-// holdTable has the holds of a node by the ID of their reader. Node.mu guards it.
-type holdTable map[uint64]hold
+// reader identifies a loop by what all of its requests have in common.
+type reader struct {
+	// id is that of Core.Hold.
+	id uint64
+	// The pages of a loop share their revision, and the hash of the end of the range toward which the loop moves.
+	revision kv.Revision
+	goal     uint32
+	// second is when a first page was read.
+	second int64
+}
+
+// holdTable has the holds of a node.
+type holdTable map[reader]hold
 
 // removeExpired removes the holds whose time is up.
-func (t holdTable) removeExpired() {
-	now := time.Now()
-	maps.DeleteFunc(t, func(_ uint64, h hold) bool { return !now.Before(h.expires) })
+func (t holdTable) removeExpired(now time.Duration) {
+	maps.DeleteFunc(t, func(_ reader, h hold) bool { return h.expires <= now })
 }
 
 // makeRoom reports whether the table has fewer holds than a limit, if necessary after removing those that have expired.
-func (t holdTable) makeRoom(limit int) bool {
+func (t holdTable) makeRoom(limit int, now time.Duration) bool {
 	if len(t) >= limit {
-		t.removeExpired()
+		t.removeExpired(now)
 	}
 	return len(t) < limit
 }
 
 // oldestFirst returns the readers, ordered by the revisions that they hold.
-func (t holdTable) oldestFirst() []uint64 {
-	return slices.SortedFunc(maps.Keys(t), func(a, b uint64) int { return cmp.Compare(t[a].revision, t[b].revision) })
-}
-
-// addHold begins or renews the hold of a reader. A renewed hold keeps its budget, and the older of the two revisions.
-func (n *Node) addHold(reader uint64, revision kv.Revision, terms holdTerms) {
-	n.locked(func() {
-		now := time.Now()
-		h := n.holds[reader]
-		if isNew := !now.Before(h.expires); isNew { // the reader has no hold, or it has expired
-			if !n.holds.makeRoom(terms.maxTableSize) {
-				return
-			}
-			history := n.optionalHistory(n.oldestRetained(), 0)
-			h = hold{revision: revision, budget: history.budget()}
-			if terms.coversPast {
-				h.budget = max(h.budget, history.bytesFrom(revision))
-			}
-		}
-
-		h.revision = min(h.revision, revision)
-		h.expires = now.Add(terms.duration)
-		h.extraBytes = terms.extraBytes
-		n.holds[reader] = h
+func (t holdTable) oldestFirst() []reader {
+	return slices.SortedFunc(maps.Keys(t), func(a, b reader) int {
+		return cmp.Or(cmp.Compare(t[a].revision, t[b].revision), cmp.Compare(t[a].number, t[b].number))
 	})
 }
 
+// addHold begins or renews the hold of a reader. A renewed hold keeps its budget, and the older of the two revisions.
+func (c *Core) addHold(r reader, revision kv.Revision, terms holdTerms) {
+	h := c.holds[r]
+	if isNew := h.expires <= c.clock.now; isNew { // the reader has no hold, or it has expired
+		if !c.holds.makeRoom(terms.maxTableSize, c.clock.now) {
+			return
+		}
+		history := c.optionalHistory(c.oldestRetained(), 0)
+		c.numHolds++
+		h = hold{revision: revision, number: c.numHolds, budget: history.budget()}
+		if terms.coversPast {
+			h.budget = max(h.budget, history.bytesFrom(revision))
+		}
+	}
+
+	h.revision = min(h.revision, revision)
+	h.expires = c.clock.now + terms.duration
+	h.extraBytes = terms.extraBytes
+	c.holds[r] = h
+}
+
 // holdForNextRead holds the revision of a read that has succeeded, if that read may be part of a loop.
-func (n *Node) holdForNextRead(request kv.Request, response kv.Response) {
+func (c *Core) holdForNextRead(request kv.Request, response kv.Response) {
 	r, isRange := request.(kv.RangeRequest)
-	if !isRange || n.KeepsAllHistory() {
+	if !isRange || c.history.KeepAll {
 		return
 	}
 
-	page, _ := response.(kv.RangeResponse)
+	page, isFinished := response.(kv.RangeResponse)
+	if !isFinished { // a long read is executed later, and is likely to fill its page
+		page.More, page.Revision = r.Limit > 0, c.machine.Store().Revision()
+	}
+
 	switch {
 	case page.More && r.Revision > 0:
-		n.addHold(pageReader(&r), r.Revision, pageTerms)
+		c.addHold(pageReader(&r), r.Revision, pageTerms)
 	case page.More:
 		// This is a first page, or just a look at the head of a queue, which must not cost much memory. Such reads are
 		// frequent, so all those of one second share a hold.
-		n.addHold(readerID(time.Now().Unix()), page.Revision, firstPageTerms)
+		c.addHold(reader{second: c.clock.wall.Unix()}, page.Revision, firstPageTerms)
 	case r.Revision > 0 && r.Limit > 0 && r.End != "":
 		// This is the last page, but some loops read on until they get an empty one.
-		n.addHold(pageReader(&r), r.Revision, lastPageTerms)
+		c.addHold(pageReader(&r), r.Revision, lastPageTerms)
 	case r.Revision > 0:
 		// A loop may also list the keys first, and then get each value at the revision of that list.
-		n.addHold(readerID(r.Revision), r.Revision, singleReadTerms)
+		c.addHold(reader{revision: r.Revision}, r.Revision, singleReadTerms)
 	}
 }
 
-var readerSeed = maphash.MakeSeed()
-
-// readerID returns the ID of a reader, given what all of its requests have in common, such as their revision.
-func readerID(common any) uint64 {
-	return maphash.Comparable(readerSeed, common)
-}
-
-// pageReader returns an ID that is the same for all pages of a loop: they share their revision, and the end of the
-// range towards which the loop moves.
-func pageReader(r *kv.RangeRequest) uint64 {
-	type loop struct {
-		goal     string
-		revision kv.Revision
-	}
+func pageReader(r *kv.RangeRequest) reader {
+	goal := r.End
 	if r.Order == kv.SortDescend {
-		return readerID(loop{r.Key, r.Revision})
+		goal = r.Key
 	}
-	return readerID(loop{r.End, r.Revision})
+	return reader{revision: r.Revision, goal: crc32.ChecksumIEEE([]byte(goal))}
 }
 
 // Hold keeps a revision readable for five minutes, within the limits of the node's Compaction. Revision 0 is the
 // current one, and a compacted revision selects the oldest that remains. The caller chooses a random ID for its reader,
 // whose next Hold renews this one.
-func (n *Node) Hold(reader uint64, revision kv.Revision) {
-	status := n.Status()
-	n.addHold(reader, max(cmp.Or(revision, status.Revision), status.Compacted), explicitTerms)
+func (c *Core) Hold(id uint64, revision kv.Revision) {
+	c.readClock()
+	store := c.machine.Store()
+	c.addHold(reader{id: id}, max(cmp.Or(revision, store.Revision()), store.Compacted()), explicitTerms)
 }
 
 // Release ends the hold of a reader, if it has one.
-func (n *Node) Release(reader uint64) {
-	n.locked(func() { delete(n.holds, reader) })
-	n.compactor.isDue.Store(true)
+func (c *Core) Release(id uint64) {
+	delete(c.holds, reader{id: id})
+	c.compactor.isDue = true
 }

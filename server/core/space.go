@@ -1,11 +1,10 @@
-package standalone
+package core
 
 import (
 	"slices"
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raft"
-	"github.com/castaway-kv/castaway/replica"
 )
 
 // A failed log write stops the node, so it keeps some space on the disk free. As the disk fills up, it first refuses
@@ -15,6 +14,9 @@ const (
 	minFreeToSnapshot = 4 << 20
 	minFreeToShrink   = 2 << 20
 )
+
+// AmpleSpace is the free space with which the node accepts all writes.
+const AmpleSpace = minFreeToGrow + maxUnsyncedBytes
 
 // space holds the facts that decide whether a write fits. All sizes are in bytes.
 type space struct {
@@ -121,13 +123,13 @@ func (s space) fitsQuota(growth int64) bool {
 	return s.quota < 0 || growth == 0 || s.size+growth < s.quota
 }
 
-// space collects the node's current facts. The caller must hold n.mu.
-func (n *Node) space() space {
+// space collects the node's current facts.
+func (c *Core) space() space {
 	return space{
-		free: n.freeBytes.Load(), unsynced: n.unsyncedBytes,
-		snapshot: n.snapshot.remainingBytes, checkpoint: n.snapshot.checkpointBytes, mayFreeSoon: n.snapshot.job != nil,
-		size: n.replica.Machine().Size(), quota: n.config.Limits.Quota, growthAhead: n.ahead.growth,
-		alarm: n.alarmState(),
+		free: c.disk.free, unsynced: c.log.unsyncedBytes,
+		snapshot: c.snapshot.remainingBytes, checkpoint: c.snapshot.checkpointBytes, mayFreeSoon: c.snapshot.isRunning,
+		size: c.machine.Size(), quota: c.config.Limits.Quota, growthAhead: c.log.ahead.growth,
+		alarm: c.alarmState(),
 	}
 }
 
@@ -137,13 +139,13 @@ type ownAlarm struct {
 	isDueToQuota bool
 }
 
-func (n *Node) alarmState() alarmState {
+func (c *Core) alarmState() alarmState {
 	switch {
-	case n.replica.Applied() < n.alarm.index:
+	case c.log.applied.Index < c.alarm.index:
 		return pendingAlarm
-	case !slices.ContainsFunc(n.status.Load().Alarms, isNoSpace):
+	case !slices.ContainsFunc(c.machine.Alarms(), isNoSpace):
 		return noAlarm
-	case n.alarm.isDueToQuota:
+	case c.alarm.isDueToQuota:
 		return quotaAlarm
 	default:
 		return diskAlarm
@@ -152,41 +154,15 @@ func (n *Node) alarmState() alarmState {
 
 func isNoSpace(a kv.MemberAlarm) bool { return a.Alarm == kv.NoSpace }
 
-// noSpaceAlarm returns the request that raises this member's alarm NOSPACE.
-func (n *Node) noSpaceAlarm() kv.Request {
-	return kv.AlarmRequest{Action: kv.RaiseAlarm, Member: n.identity.Member, Alarm: kv.NoSpace}
-}
-
-// raiseNoSpace submits a request to raise the alarm NOSPACE. The caller must hold n.mu.
-func (n *Node) raiseNoSpace(isDueToQuota bool) pendingReply {
-	pending := n.submit(replica.Request{Request: n.noSpaceAlarm(), Caller: fullAccess}, load{})
-	n.alarm = ownAlarm{n.replica.Node().Last().Index, isDueToQuota}
-	return pending
-}
-
-// measureFreeSpace updates n.freeBytes, and tells the replica if the disk has become full or no longer is. The caller
-// must not hold n.mu.
-func (n *Node) measureFreeSpace() {
-	n.measuring.Lock()
-	free := n.storage.Free()
-	before := n.freeBytes.Swap(free)
-	n.measuring.Unlock()
-
-	if wasFull, isFull := before < minFreeToShrink, free < minFreeToShrink; wasFull != isFull {
-		n.locked(func() { n.step(replica.DiskSpace{Full: n.isDiskFull()}) })
-		if isFull {
-			n.config.Log.Error("the disk is full: writes fail, and leases don't expire, until there is space again",
-				"data-dir", n.config.Dir, "free-bytes", free)
-		} else {
-			n.config.Log.Info("the disk has space again", "data-dir", n.config.Dir, "free-bytes", free)
-		}
-	}
+// raiseNoSpace logs a request to raise the alarm NOSPACE, and calls done once that has an outcome.
+func (c *Core) raiseNoSpace(isDueToQuota bool, done func()) {
+	request := kv.AlarmRequest{Action: kv.RaiseAlarm, Member: c.identity.Member, Alarm: kv.NoSpace}
+	c.appendToLog(c.ownCall(request, func(kv.Response, error) { done() }))
+	c.alarm = ownAlarm{c.log.last(), isDueToQuota}
 }
 
 // isDiskFull reports whether the node must write nothing at all.
-func (n *Node) isDiskFull() bool { return n.freeBytes.Load() < minFreeToShrink }
+func (c *Core) isDiskFull() bool { return c.disk.free < minFreeToShrink }
 
 // isDiskSmall reports whether a snapshot would take much of the free space.
-func (n *Node) isDiskSmall() bool {
-	return n.freeBytes.Load() < 2*n.replica.Store().Size()+minFreeToGrow
-}
+func (c *Core) isDiskSmall() bool { return c.disk.free < 2*c.machine.Store().Size()+minFreeToGrow }

@@ -1,0 +1,17 @@
+// Package core holds all the rules of a durable single node, without any I/O. It is not a supported API.
+//
+// Like a member of a cluster, a [Core] takes inputs and returns effects. It has no locks or timers, and gets the time
+// and random numbers from its [Config], so the same inputs always have the same results. Its hosts only move things:
+// package standalone with goroutines, and the npm package's module with direct calls from JavaScript.
+//
+//	Submit ─┬─ a read ──────────────────────────────────────────────┐
+//	        └─ a write ─► waits for space ─► log ─► NextJob         ▼
+//	                                                  │ Job.Run   machine ─► Drain: replies and watch events
+//	                                                Finish ─────────┘
+//
+// A write is applied only after its job has made it durable, so a read never sees more than a restart would. All writes
+// that are in the log when the host asks for a job share one record and one sync. A single node needs no election and
+// no quorum, so there is no Raft here, but the files are those of a cluster with one member.
+//
+// Work of several steps, such as a snapshot, is written as a task: a coroutine that waits for conditions and for jobs.
+package core

@@ -1,0 +1,107 @@
+package core
+
+import (
+	"errors"
+	"io"
+
+	"github.com/castaway-kv/castaway/internal/say"
+	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/kv/auth"
+	"github.com/castaway-kv/castaway/kv/machine"
+)
+
+// These errors are documented in package server.
+var (
+	ErrNotNew          = errors.New("a snapshot can only be imported into a new store, and this one has been written to")
+	ErrRevisionTooHigh = errors.New("a revision above 2^52 leaves too little room for writes")
+)
+
+// MaxImportedRevision is half of the range in which JavaScript's numbers are exact.
+const MaxImportedRevision = 1 << 52
+
+// State returns an independent copy of the node's state, without its watchers, for a backup.
+func (c *Core) State() *machine.Machine {
+	state := c.machine.CloneState()
+	if c.history.isChosen {
+		state.HistorySetting = c.history.Encode()
+	}
+	return state
+}
+
+// PrepareImport makes a state from elsewhere fit to be written to, after bump has been added to its revision.
+func PrepareImport(state *machine.Machine, bump kv.Revision) error {
+	if revision := state.Store().Revision(); revision > MaxImportedRevision-bump {
+		return say.Errorf("the store would begin at revision %d: %w", uint64(revision)+uint64(bump), ErrRevisionTooHigh)
+	}
+	if revision := new(state.Auth()).Revision(); revision > MaxImportedRevision {
+		return say.Errorf("the users and roles are at revision %d: %w", revision, ErrRevisionTooHigh)
+	}
+
+	// The alarms concern the member and the disk that the state comes from.
+	for _, a := range state.Alarms() {
+		_, _ = state.Apply(0, kv.AlarmRequest{Action: kv.DisarmAlarm, Member: a.Member, Alarm: a.Alarm}) // can't fail
+	}
+	return nil
+}
+
+// LoadExport reads and checks a state for Import. That may take long, so it can run beside any other call.
+func (c *Core) LoadExport(caller auth.Caller, r io.Reader) (*machine.Machine, error) {
+	state, err := machine.LoadExport(MachineConfig(c.identity.Member, c.config.ElectionTimeout), r)
+	if errors.Is(err, ErrUnknownVersion) {
+		return nil, say.Errorf("reading the export: %w", err)
+	}
+	if err != nil {
+		return nil, say.Errorf("this is not a valid export (a snapshot of etcd needs castaway restore): %w", err)
+	}
+	if err := new(state.Auth()).RequireRoot(caller); err != nil {
+		return nil, say.Errorf("the export has authentication enabled, which would lock you out; "+
+			"use castaway restore: %w", err)
+	}
+	return state, PrepareImport(state, 0)
+}
+
+// Import atomically fills a new store with the result of LoadExport.
+func (c *Core) Import(id uint64, state *machine.Machine) {
+	c.submitMaintenance(id, func(t *task) error { return c.importState(t, state) })
+}
+
+func (c *Core) importState(t *task, state *machine.Machine) error {
+	if err := t.await(c.IsIdle); err != nil {
+		return err
+	}
+	switch m := c.machine; {
+	case m.Store().Revision() > 1, m.Leases().Len() > 0, !new(m.Auth()).IsNew():
+		return ErrNotNew
+	case !c.space().fitsQuota(state.Size()):
+		return say.Errorf("the snapshot has %d bytes, which is beyond the quota: open the store with a larger one",
+			state.Size())
+	case c.isDiskFull():
+		return kv.ErrNoSpace
+	}
+
+	setting := state.HistorySetting
+	state.HistorySetting = ""                                            // a directory keeps it in historyFile
+	_, _ = state.Apply(0, kv.LeaseCheckpointRequest{Time: c.wallTime()}) // as in resumeLeases; it can't fail
+	c.snapshot.imported, c.snapshot.importIndex = state, c.log.last()+1
+	finishHistory := c.prepareHistory(t, setting)
+
+	// A snapshot needs an entry after the last one. The store is still empty, so this one deletes nothing.
+	_, err := t.awaitCall(kv.DeleteRangeRequest{Span: kv.Prefix("")}, c.appendToLog)
+	if err == nil {
+		err = c.defragment(t)
+	}
+	if err != nil && !errors.Is(err, kv.ErrNoSpace) {
+		c.stop(say.Errorf("importing a snapshot: %w", err)) // the disk may now differ from the memory
+		return ErrStopped
+	}
+
+	// Clients only see the state now that it is durable.
+	finishHistory(err == nil)
+	if err == nil {
+		c.machine.Adopt(state)
+		c.startLeases(0)
+		c.compactor.noteChange(c.machine.Store())
+	}
+	c.snapshot.imported = nil
+	return err
+}

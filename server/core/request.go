@@ -1,0 +1,222 @@
+package core
+
+import (
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/kv/auth"
+	"github.com/castaway-kv/castaway/kv/lease"
+	"github.com/castaway-kv/castaway/kv/mvcc"
+	"github.com/castaway-kv/castaway/replica"
+)
+
+// FullAccess is the caller of the node's own requests.
+var FullAccess = auth.Caller{Credential: auth.Internal}
+
+// call is a request, or a job of maintenance, from its arrival until its outcome.
+type call struct {
+	// id is the host's. A call of the node itself has 0, and its outcome goes to done if that isn't nil.
+	id   uint64
+	done func(kv.Response, error)
+
+	caller auth.Caller
+	// A call has a request or a maintain function.
+	request  kv.Request
+	maintain func(*task) error
+	// since is when the call arrived, or when it entered the log.
+	since time.Duration
+	// isBusy is set while a task works for the call.
+	isBusy, isAnswered bool
+	write
+}
+
+func (c *Core) ownCall(request kv.Request, done func(kv.Response, error)) *call {
+	return &call{caller: FullAccess, request: request, done: done}
+}
+
+// Submit starts a request. id is not 0, and comes back in its Reply.
+func (c *Core) Submit(id uint64, caller auth.Caller, request kv.Request) {
+	if err := c.config.Limits.Validate(request); err != nil {
+		c.out.Replies = append(c.out.Replies, Reply{ID: id, Request: request, Err: err})
+		return
+	}
+
+	c.readClock()
+	if c.config.KeepDeadlines && c.IsOpen() {
+		c.revokeExpired()
+	}
+	if c.IsOpen() && kv.ReadOnly(request) && !c.mustAwaitRevocations() { // most reads need no call
+		response, err := c.read(caller, request)
+		c.out.Replies = append(c.out.Replies, Reply{id, request, response, err})
+		return
+	}
+	c.submit(&call{id: id, caller: caller, request: request})
+}
+
+// submitMaintenance starts a call that takes several steps.
+func (c *Core) submitMaintenance(id uint64, maintain func(*task) error) {
+	c.readClock()
+	c.submit(&call{id: id, maintain: maintain})
+}
+
+func (c *Core) submit(x *call) {
+	x.since = c.clock.now
+	if c.IsStopping() {
+		c.answer(x, nil, ErrStopped)
+		return
+	}
+
+	isBehind := c.isOrdered(x) && slices.ContainsFunc(c.waiting, c.isOrdered)
+	if isBehind || !c.try(x) {
+		c.waiting = append(c.waiting, x)
+		c.watchTimeout(x)
+	}
+}
+
+// isOrdered reports whether x must not pass other such calls.
+func (c *Core) isOrdered(x *call) bool {
+	return c.config.InOrder && x.id != 0 && (x.maintain != nil || !replica.IsRead(x.request))
+}
+
+// try takes x as far as it can go, and reports whether it has finished waiting.
+func (c *Core) try(x *call) bool {
+	switch {
+	case x.isAnswered:
+		return true
+	case x.isBusy, c.mustAwaitRevocations():
+		return false
+	case x.maintain != nil:
+		x.isBusy = true
+		c.spawn(func(t *task) { c.answer(x, nil, x.maintain(t)) })
+		return false
+	case replica.IsRead(x.request):
+		return c.tryRead(x)
+	}
+	return c.tryWrite(x)
+}
+
+// retryWaiting tries the waiting calls again, in order.
+func (c *Core) retryWaiting() {
+	calls := c.waiting
+	c.waiting = nil // for the calls that these start
+
+	isBlocked := false
+	calls = slices.DeleteFunc(calls, func(x *call) bool {
+		if isBlocked && c.isOrdered(x) {
+			return false
+		}
+		isDone := c.try(x)
+		isBlocked = isBlocked || (!isDone && c.isOrdered(x))
+		return isDone
+	})
+	c.waiting = append(calls, c.waiting...)
+}
+
+// read executes a request that needs no log entry. All acknowledged writes have been applied, so it is linearizable.
+func (c *Core) read(caller auth.Caller, request kv.Request) (kv.Response, error) {
+	c.budget = c.machine.Budget()
+	response, err := replica.Execute(c.machine, c.clock.lease, caller, request, &c.budget)
+	if err == nil {
+		c.holdForNextRead(request, response)
+	}
+	return response, err
+}
+
+func (c *Core) tryRead(x *call) bool {
+	response, err := c.read(x.caller, x.request)
+	if errors.Is(err, lease.ErrExpired) {
+		if !c.isDiskFull() {
+			return false // as in etcd, the keep-alive of an expired lease waits for the revocation
+		}
+		err = kv.ErrNoSpace
+	}
+	c.answerOnceDurable(x, response, err)
+	return true
+}
+
+// answer gives x its outcome, unless it has one.
+func (c *Core) answer(x *call, response kv.Response, err error) {
+	switch {
+	case x.isAnswered:
+	case x.id != 0:
+		c.out.Replies = append(c.out.Replies, Reply{x.id, x.request, response, err})
+	case x.done != nil:
+		x.done(response, err)
+	}
+	x.isAnswered = true
+}
+
+// Cancel says that the host no longer waits for a call. If that is a write that hasn't entered the log, it never will.
+func (c *Core) Cancel(id uint64) {
+	if i := slices.IndexFunc(c.waiting, func(x *call) bool { return x.id == id }); i >= 0 {
+		c.waiting[i].isAnswered = true
+	}
+}
+
+// failCalls answers each call without an outcome for which errorOf returns an error.
+func (c *Core) failCalls(errorOf func(*call) error) {
+	for _, x := range slices.Concat(c.log.calls, c.waiting) {
+		if x.isAnswered {
+			continue
+		}
+		if err := errorOf(x); err != nil {
+			c.answer(x, nil, err)
+		}
+	}
+}
+
+// deadlineOf returns when x times out. While a call waits, any progress of the disk postpones that.
+func (c *Core) deadlineOf(x *call) time.Duration {
+	if x.data == "" {
+		return max(x.since, c.progressAt) + c.config.RequestTimeout
+	}
+	return x.since + c.config.RequestTimeout
+}
+
+func (c *Core) watchTimeout(x *call) { c.timeoutAt = min(c.timeoutAt, c.deadlineOf(x)) }
+
+// expireCalls fails the calls that have timed out. All calls share one timer, which is cheaper than one for each.
+func (c *Core) expireCalls() {
+	if c.clock.now < c.timeoutAt {
+		return
+	}
+
+	c.timeoutAt = Never
+	c.failCalls(func(x *call) error {
+		if c.deadlineOf(x) <= c.clock.now {
+			return kv.ErrTimeout
+		}
+		c.watchTimeout(x)
+		return nil
+	})
+}
+
+// extraResponseBytes is how much larger than the store a response may be. So any range can be read, but a transaction
+// can't multiply a large one.
+const extraResponseBytes = 64 << 20
+
+// Finisher returns the Finisher for the replies of a store with the given Status.Size.
+func Finisher(size int64) mvcc.Finisher { return mvcc.Finisher{MaxBytes: size + extraResponseBytes} }
+
+// Finisher returns the Finisher for the current replies.
+func (c *Core) Finisher() mvcc.Finisher { return Finisher(c.machine.Size()) }
+
+// Finish returns the outcome of the call, after executing the long reads in its response. It doesn't use the core.
+func (r *Reply) Finish(f mvcc.Finisher) (kv.Response, error) {
+	if r.Err != nil {
+		return nil, r.Err
+	}
+
+	response, err := f.Finish(r.Response)
+	if errors.Is(err, kv.ErrResponseTooLarge) && !replica.IsRead(r.Request) {
+		err = kv.ErrResponseLost // the write has taken effect, so its error must not look like a refusal
+	}
+	return response, err
+}
+
+// MayHaveApplied reports whether a write whose Reply has err might take effect nevertheless.
+func MayHaveApplied(err error) bool {
+	return errors.Is(err, ErrStopped) || errors.Is(err, kv.ErrTimeout) || errors.Is(err, kv.ErrResponseLost)
+}
