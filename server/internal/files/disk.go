@@ -112,7 +112,7 @@ type Writer interface {
 	Close() error
 }
 
-// LogLibrary is a Disk that writes the files of the log with a library. Other disks get the same bytes through a Writer.
+// LogLibrary is a Disk that writes the files of the log with a library. Others get the same bytes through a Writer.
 type LogLibrary interface {
 	// OpenVolume opens a directory that holds one empty file, which is named after the first record.
 	OpenVolume(path string) (Volume, error)

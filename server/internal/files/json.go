@@ -131,7 +131,7 @@ func (s *jsonScanner) object() *Object {
 	return o
 }
 
-// value returns the text of the next string, with its quotes, or of the next other value. It returns "" if there is none.
+// value returns the text of the next string, with its quotes, or of the next other value, or else "".
 func (s *jsonScanner) value() string {
 	text := strings.TrimLeft(string(*s), jsonSpace)
 	end := max(0, strings.IndexAny(text, jsonSpace+`,:"{}[]`))

@@ -37,7 +37,8 @@ func TestMalformedJSON(t *testing.T) {
 		`{"n":"1"}`, `{"n":1.5}`, `{"n":9223372036854775808}`, `{"n":{}}`, `{"s":1}`, `{"s":"a}`, `{"s":"\n"}`, `{"b":1}`,
 	} {
 		o := ParseObject([]byte(text))
-		if n, s, b := o.Int("n"), o.Text("s"), o.Bool("b"); o.IsValid() {
+		n, s, b := o.Int("n"), o.Text("s"), o.Bool("b")
+		if o.IsValid() {
 			t.Errorf("%s is read as %d, %q, and %t", text, n, s, b)
 		}
 	}

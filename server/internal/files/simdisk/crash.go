@@ -120,9 +120,9 @@ func (d *Disk) syncNames(dir *node) {
 	d.unsynced = left
 }
 
-// Crash returns a new disk with what would survive a power failure: all that was synced, and those other sectors, sizes,
-// and changes of names that choose picks. choose returns a number from 0, which loses the most, to n-1, which loses
-// nothing. The new disk has the same Capacity and Host, and no Hook. d is not changed.
+// Crash returns a new disk with what would survive a power failure: all that was synced, and those other sectors,
+// sizes, and changes of names that choose picks. choose returns a number from 0, which loses the most, to n-1, which
+// loses nothing. The new disk has the same Capacity and Host, and no Hook. d is not changed.
 func (d *Disk) Crash(choose func(n int) int) *Disk {
 	d.mu.Lock()
 	defer d.mu.Unlock()

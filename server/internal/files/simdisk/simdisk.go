@@ -83,7 +83,7 @@ func (d *Disk) runOn(operation, path string, do func(binding) error) error {
 	})
 }
 
-// lookUp finds the last name of a path, whose node is nil if only its directory exists. The working directory is the root.
+// lookUp finds the last name of a path, whose node is nil if only its directory exists. All paths start at the root.
 func (d *Disk) lookUp(path string) (binding, error) {
 	b := binding{node: d.root}
 	for name := range strings.SplitSeq(filepath.ToSlash(path), "/") {
