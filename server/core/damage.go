@@ -59,7 +59,7 @@ func SnapshotError(dir, name string, err error) error {
 // the marker and the identity are as a node may have left them beside log. Only then can FindDamage trust the marker.
 func checkSmallFiles(dir string, reader FileReader, log *files.Log) (Identity, error) {
 	identity, identityErr := ReadIdentity(reader)
-	hasIdentity := !errors.Is(identityErr, fs.ErrNotExist)
+	hasIdentity := identityErr == nil || errors.Is(identityErr, files.ErrChecksum)
 	hasData := log.NewestVolume > 0 || len(log.Snapshots) > 0
 	for _, f := range []struct {
 		name, purpose string

@@ -64,7 +64,8 @@ func (c *Core) NextJob(lane Lane) *Job {
 	q.queued[0] = nil
 	q.queued, q.isBusy = q.queued[1:], true
 
-	if lane == LogLane && !c.IsStopping() { // with a single lane, no measurement can replace a newer one
+	// With a single lane, no measurement can replace a newer one.
+	if lane == LogLane && c.storage != nil && !c.IsStopping() {
 		job.storage = c.storage
 		c.disk.started++
 	}

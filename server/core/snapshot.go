@@ -102,6 +102,11 @@ func (c *Core) defragment(t *task) error {
 	// Any snapshot that begins after this call will do. Under load, there may never be a moment without one.
 	s := &c.snapshot
 	index, ended := c.log.applied.Index, s.ended
+	if c.disk.free < AmpleSpace || c.isMeasurementOld() { // somebody else may have made space, or taken it
+		if err := c.awaitMeasurement(t); err != nil {
+			return err
+		}
+	}
 	if err := t.await(func() bool { return !s.isRunning || s.ended > ended }); err != nil {
 		return err
 	}
