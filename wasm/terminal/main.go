@@ -3,7 +3,7 @@
 // Command terminal runs the command lines of the Terminal page. The node is another module.
 // It exports one function to JavaScript:
 //
-//	castaway(onMessage(json), toNode(id, bytes)) → { command(json), fromNode(id, bytes), reset() }
+//	castaway(onMessage(json), toNode(id, bytes)) → { command(json), fromNode(id, bytes), reset(isOrderly) }
 //
 // command takes a terminal.Command, and onMessage gets each terminal.Message. toNode and fromNode carry the messages of
 // package nodewire, and reset says that another node serves from now on. The callbacks may call these functions.
@@ -64,7 +64,9 @@ func connect(_ js.Value, args []js.Value) any {
 			js.CopyBytesToGo(reply, args[1])
 			return func() { node.Receive(uint32(args[0].Int()), reply) }
 		}),
-		"reset": replies.export(func([]js.Value) func() { return node.Reset }),
+		"reset": replies.export(func(args []js.Value) func() {
+			return func() { node.Reset(args[0].Bool()) }
+		}),
 	}
 }
 

@@ -23,6 +23,8 @@ type Node struct {
 	lastID uint32
 	// pending has a channel for each call that expects a reply. Reset closes them.
 	pending map[uint32]chan nodewire.Reply
+	// lastUncertainID is the newest call that a node might have executed without replying.
+	lastUncertainID uint32
 }
 
 // NewNode returns a Node that sends calls with send, which must not call its methods.
@@ -46,10 +48,13 @@ func (n *Node) Receive(id uint32, data []byte) {
 }
 
 // Reset says that another node serves from now on, and that no earlier call gets a reply. Reads are then repeated,
-// watches resume where they were, and writes fail.
-func (n *Node) Reset() {
+// and watches resume where they were. Writes fail, unless the node has ended in order and so has not executed them.
+func (n *Node) Reset(isOrderly bool) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
+	if !isOrderly {
+		n.lastUncertainID = n.lastID
+	}
 	for _, replies := range n.pending {
 		close(replies)
 	}
@@ -66,6 +71,12 @@ func (n *Node) start(call nodewire.Call) (uint32, <-chan nodewire.Reply) {
 	n.pending[n.lastID] = replies
 	n.send(n.lastID, nodewire.AppendCall(nil, call))
 	return n.lastID, replies
+}
+
+func (n *Node) mayHaveExecuted(id uint32) bool {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return id <= n.lastUncertainID
 }
 
 func (n *Node) finish(id uint32) {
@@ -96,7 +107,7 @@ func (n *Node) call(ctx context.Context, call nodewire.Call) (nodewire.Reply, er
 			case open:
 				return reply, nil
 			// Reset has closed the channel. A write may have taken effect, but any other call is safe to repeat.
-			case call.Kind == nodewire.Request && !kv.ReadOnly(call.Request):
+			case call.Kind == nodewire.Request && !kv.ReadOnly(call.Request) && n.mayHaveExecuted(id):
 				return reply, errOutcomeUnknown
 			}
 		case <-ctx.Done():

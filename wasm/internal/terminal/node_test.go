@@ -45,7 +45,7 @@ func (s *scriptedNode) expect(want ...nodewire.Call) {
 
 func (s *scriptedNode) reply(r nodewire.Reply) { s.Receive(s.lastID, nodewire.AppendReply(nil, r)) }
 
-func TestResetRepeatsOnlyReads(t *testing.T) {
+func TestResetRepeatsWritesOnlyIfOrderly(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newScriptedNode(t)
 		get := kv.RangeRequest{Key: "a"}
@@ -60,11 +60,13 @@ func TestResetRepeatsOnlyReads(t *testing.T) {
 		}()
 		n.expect(nodewire.Call{Kind: nodewire.Request, Request: get})
 
-		n.Reset()
+		n.Reset(false)
 		n.expect(nodewire.Call{Kind: nodewire.Request, Request: get})
 		n.reply(nodewire.Reply{Response: kv.RangeResponse{Header: kv.Header{Revision: 7}}})
 		n.expect(nodewire.Call{Kind: nodewire.Request, Request: put})
-		n.Reset()
+		n.Reset(true)
+		n.expect(nodewire.Call{Kind: nodewire.Request, Request: put})
+		n.Reset(false)
 		n.expect()
 	})
 }
@@ -99,7 +101,7 @@ func TestWatchResumesWithoutGap(t *testing.T) {
 				n.expect(nodewire.Call{Kind: nodewire.Next})
 			}
 
-			n.Reset()
+			n.Reset(false)
 			n.expect(nodewire.Call{Kind: nodewire.Watch, Watch: from(c.wantResumed)})
 			n.reply(nodewire.Reply{Watch: new(created(9))})
 			n.expect(nodewire.Call{Kind: nodewire.Next})

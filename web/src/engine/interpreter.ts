@@ -17,8 +17,8 @@ export interface Interpreter {
   send(command: Command): void;
   /** Passes on a reply of the node. */
   fromNode(id: number, reply: Uint8Array): void;
-  /** Reports that another node serves from now on. */
-  reset(): void;
+  /** Reports that another node serves from now on. If `isOrderly` is set, the calls without a reply were not executed. */
+  reset(isOrderly: boolean): void;
   stop(): void;
 }
 
@@ -31,15 +31,24 @@ type Connect = (
 /** Starts an interpreter. The first call downloads it. */
 export async function startInterpreter(host: InterpreterHost): Promise<Interpreter> {
   let isStopped = false;
+  let numResets = 0;
   const later = (callback: () => void) => queueMicrotask(() => isStopped || callback());
   const compiled = await loadModule("terminal", wasm);
   const program = await startGo(compiled, { onExit: (error) => later(() => host.onExit(error)) });
-  const { command, ...connection } = (program.scope.castaway as Connect)(
+  const { command, fromNode, reset } = (program.scope.castaway as Connect)(
     (json) => later(() => host.onMessage(JSON.parse(json))),
-    (id, call) => later(() => host.onCall?.(id, call)),
+    (id, call) => {
+      // After a reset, the interpreter repeats the call or gives it up.
+      const resetsBefore = numResets;
+      later(() => numResets === resetsBefore && host.onCall?.(id, call));
+    },
   );
   return {
-    ...connection,
+    fromNode,
+    reset(isOrderly) {
+      numResets++;
+      reset(isOrderly);
+    },
     send: (message) => command(JSON.stringify(message)),
     stop() {
       isStopped = true;

@@ -192,7 +192,7 @@ export class Session {
       }),
       openNode(this.isScratch, {
         reply: (id, reply) => this.#running?.interpreter.fromNode(id, reply),
-        reset: () => this.#running?.interpreter.reset(),
+        reset: (cause) => this.#running?.interpreter.reset(!cause),
         stall: (error) => {
           this.problem.value = `The node is stuck: ${error.message}.`;
         },
