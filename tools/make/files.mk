@@ -29,14 +29,18 @@ bin/slim: FORCE
 
 link-wasm: bin/slim
 	$(Q)tools/scripts/for-wasm go build -buildvcs=false -ldflags='-s -w' -ldflags="./wasm=-s -w -X '$(VERSION)'" \
-		-o bin/wasm/ ./wasm ./wasm/{tasks,terminal,node} ./wasm/internal/questionpage/record
+		-o bin/wasm/ ./wasm ./wasm/{tasks,terminal} ./wasm/internal/questionpage/record
 
-$(patsubst %,bin/wasm/%.wasm,castaway tasks terminal node record): bin/wasm/%.wasm: link-wasm
+$(patsubst %,bin/wasm/%.wasm,castaway tasks terminal record): bin/wasm/%.wasm: link-wasm
 	@linked=bin/wasm/$(*:castaway=wasm); cmp -s $$linked $@ || cp $$linked $@
 
 $(SITE_MODULES): web/engine/%: bin/wasm/% $(SLIM) | web/engine/wasm_exec.js
 	@echo "build $@"
 	$(Q)bin/slim $< $@
+
+bin/wasm/node.wasm: bin/slim FORCE
+	$(Q)tools/scripts/for-wasm --wasi go build -buildvcs=false -buildmode=c-shared -ldflags='-s -w' -o bin/wasm/node ./wasm/node
+	@cmp -s bin/wasm/node $@ || cp bin/wasm/node $@
 
 wasm/npm/modules/node.wasm: bin/wasm/node.wasm $(SLIM)
 	@echo "build $@"

@@ -39,7 +39,8 @@ function addGoModules(platform, tags, ...programs) {
 }
 
 function addSite() {
-  addGoModules("js/wasm", "", "./wasm", "./wasm/tasks", "./wasm/terminal", "./wasm/node");
+  addGoModules("js/wasm", "", "./wasm", "./wasm/tasks", "./wasm/terminal");
+  addGoModules("wasip1/wasm", "", "./wasm/node");
   const { packages } = JSON.parse(read("web/package-lock.json"));
   for (const [path, { dev, devOptional, version }] of Object.entries(packages)) {
     if (path && !dev && !devOptional) addFiles(`${path.split("node_modules/").at(-1)} ${version}`, [join("web", path)]);
@@ -53,8 +54,10 @@ if (!/^(npm|site|\w+\/\w+)$/.test(artifact)) throw new Error("usage: node tools/
 // Some distributions move Go's licence out of GOROOT.
 addFiles("Go's runtime and standard library", [go(["env", "GOROOT"])], "See https://go.dev/LICENSE.");
 // The package's own npm dependencies are installed beside it, with their licences.
-if (artifact === "npm") addGoModules("js/wasm", "grpcnotrace", "./wasm/node", "./wasm/etcd");
-else addSite();
+if (artifact === "npm") {
+  addGoModules("wasip1/wasm", "", "./wasm/node");
+  addGoModules("js/wasm", "grpcnotrace", "./wasm/etcd");
+} else addSite();
 if (artifact.includes("/")) addGoModules(artifact, "page", "./cmd/castaway");
 
 const rule = "=".repeat(80);

@@ -12,8 +12,9 @@ await build({
   platform: "node",
   external: "@sinonjs/fake-timers",
   transform: {
-    // jsdom lacks the first two, and has a URL of its own.
+    // jsdom lacks the first three, and has a URL of its own.
     inject: {
+      MessageChannel: ["node:worker_threads", "MessageChannel"],
       TextDecoder: ["node:util", "TextDecoder"],
       TextEncoder: ["node:util", "TextEncoder"],
       URL: ["node:url", "URL"],

@@ -1,8 +1,8 @@
 import { type Connect, type Connection, nextId } from "./connection.ts";
 import { isWatchResponse } from "./decode.ts";
 import { CANCEL, type Call, encode, NEXT } from "./encode.ts";
+import { realEnvironment } from "./environment.ts";
 import { OutcomeUnknownError, UnavailableError } from "./errors.ts";
-import { realEnvironment } from "./go.ts";
 
 /** Receives the replies to a watch. */
 export interface Subscriber {
@@ -25,7 +25,7 @@ interface PendingCall extends Call {
   reject(error: unknown): void;
 }
 
-/** How long the node keeps a hold that isn't renewed, as `longHold` in server/standalone/holds.go. */
+/** How long the node keeps a hold that isn't renewed, as `longHold` in server/core/holds.go. */
 const HOLD_MS = 5 * 60_000;
 
 /** Matches replies with calls, and decides what becomes of a call whose reply is lost. */

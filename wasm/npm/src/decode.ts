@@ -1,4 +1,5 @@
 // Decodes replies. wasm/internal/nodewire defines the format, and kv/codec that of responses.
+import { nextTurn } from "./environment.ts";
 import {
   CompactedError,
   DamagedError,
@@ -12,7 +13,7 @@ import {
   type StoreError,
   UnavailableError,
 } from "./errors.ts";
-import type { Data, KeyValue, OperationResult, WatchEvent } from "./types.ts";
+import type { Data, KeyValue, ListResult, OperationResult, WatchEvent } from "./types.ts";
 
 const ResponseKind = { range: 1, put: 2, delete: 3, txn: 4 } as const;
 
@@ -45,6 +46,9 @@ export const asString: Decoding<string> = (bytes) => {
 export function decodeKeyValue<T extends Data>(kv: KeyValue<Uint8Array>, decode: Decoding<T>): KeyValue<T> {
   return { ...kv, key: decode(kv.key), value: decode(kv.value) };
 }
+
+/** Decoding this many bytes of short keys takes a few milliseconds. */
+const BYTES_PER_TURN = 256 << 10;
 
 /** Reads one reply. It begins with flags that say what it is, and its fields begin with a revision or a length. */
 export class Reader<T extends Data> {
@@ -127,6 +131,20 @@ export class Reader<T extends Data> {
       before = event;
       return event;
     });
+  }
+
+  /** Like `result`, for a range that might be too long to read without a turn of the event loop. */
+  async longRange(): Promise<ListResult<T>> {
+    const [count, more] = [this.integer(), this.flag()];
+    const kvs: KeyValue<T>[] = [];
+    for (let n = this.integer(), turnAt = BYTES_PER_TURN; n > 0; n--) {
+      if (this.#offset > turnAt) {
+        await new Promise<void>(nextTurn);
+        turnAt = this.#offset + BYTES_PER_TURN;
+      }
+      kvs.push(this.keyValue());
+    }
+    return { type: "get", revision: this.revision, kvs, count, more };
   }
 
   /** Reads the rest of the response to an operation. None is asked for previous values, so those are empty. */

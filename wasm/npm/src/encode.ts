@@ -1,7 +1,8 @@
 // Encodes calls. wasm/internal/nodewire defines the format, and kv/codec.go the fields of requests.
 import { invalidRequest } from "./decode.ts";
 import { InvalidRequestError } from "./errors.ts";
-import { allocate, pooledCopy } from "./pool.ts";
+import type { NodeOptions } from "./options.ts";
+import { pooledCopy } from "./pool.ts";
 import type { Compare, Data, Keys, ListOptions, Operation, Transaction } from "./types.ts";
 
 /** The first byte of a call. */
@@ -50,7 +51,8 @@ const MAX_CALL_BYTES = 4 << 20;
 
 const NUL = Uint8Array.of(0);
 const utf8 = new TextEncoder();
-const SHORT_ASCII = /^[ -~]{1,512}$/;
+/** Up to this length, copying ASCII by hand is several times faster than a browser's TextEncoder. */
+const MAX_SHORT_TEXT = 512;
 const LONE_SURROGATE = /\p{Surrogate}/u;
 
 /** Builds one call at a time in a buffer that it reuses. */
@@ -58,13 +60,13 @@ class Writer {
   #bytes = new Uint8Array(4096);
   #length = 0;
 
-  begin(kind: number): this {
+  begin(kind?: number): this {
     this.#length = 0;
-    return this.integer(kind);
+    return kind ? this.integer(kind) : this;
   }
 
   finish(): Uint8Array {
-    return pooledCopy(this.#bytes.subarray(0, this.#length));
+    return pooledCopy(this.#bytes, 0, this.#length);
   }
 
   #reserve(size: number): void {
@@ -94,6 +96,23 @@ class Writer {
     this.#bytes.set(bytes, this.#length);
     this.#length += bytes.length;
     return this;
+  }
+
+  /** Appends a field with a key or a value of the caller, which has that name in errors. */
+  text(number: number, name: string, data: Data): this {
+    if (typeof data !== "string" || data === "" || data.length > MAX_SHORT_TEXT)
+      return this.field(number, toBytes(name, data));
+
+    const start = this.#length;
+    this.integer(number).integer(data.length).#reserve(data.length);
+    const bytes = this.#bytes;
+    const offset = this.#length;
+    let allBits = 0;
+    for (let i = 0; i < data.length; i++) allBits |= bytes[offset + i] = data.charCodeAt(i);
+
+    const isAscii = allBits < 128;
+    this.#length = isAscii ? offset + data.length : start;
+    return isAscii ? this : this.field(number, toBytes(name, data));
   }
 
   /** Appends a field of a request, unless it is zero or empty. */
@@ -158,16 +177,8 @@ function isBytes(value: unknown): value is Uint8Array {
 export function toBytes(name: string, data: unknown): Uint8Array {
   if (isBytes(data)) return data;
   if (typeof data !== "string") throw invalidArgument(name, "a string or a Uint8Array", data);
-  if (SHORT_ASCII.test(data)) return asciiBytes(data);
   if (LONE_SURROGATE.test(data)) throw invalidArgument(name, "a string without lone surrogates", data);
   return utf8.encode(data);
-}
-
-/** For short strings, this is several times faster than a browser's TextEncoder. */
-function asciiBytes(text: string): Uint8Array {
-  const bytes = allocate(text.length);
-  for (let i = 0; i < text.length; i++) bytes[i] = text.charCodeAt(i);
-  return bytes;
 }
 
 /** A range in etcd's notation: an empty end means one key, and the end "\0" means no end. */
@@ -202,16 +213,16 @@ export function copySpan([key, end]: Span): Span {
 export const LIST_OPTIONS = ["revision", "limit", "sortBy", "descending", "keysOnly"];
 const GET_FIELDS = ["get", ...LIST_OPTIONS];
 
-function writeRange([key, end]: Span, o: ListOptions): void {
+function writeRange(key: Data, end: Uint8Array, o: ListOptions): void {
   const target = indexOf("sortBy", o.sortBy, SORT_TARGETS);
-  writer.integer(RequestKind.range).field(1, key).field(2, end);
+  writer.integer(RequestKind.range).text(1, "key", key).field(2, end);
   writer.field(3, optionalInteger("revision", o.revision)).field(4, optionalInteger("limit", o.limit));
   writer.field(6, o.descending ? 2 : Math.min(target, 1)).field(7, target);
   writer.field(8, Boolean(o.keysOnly)).integer(0);
 }
 
 function writePut(key: Data, value: Data, lease: unknown): void {
-  writer.integer(RequestKind.put).field(1, toBytes("key", key)).field(2, toBytes("value", value));
+  writer.integer(RequestKind.put).text(1, "key", key).text(2, "value", value);
   writer.field(3, lease === undefined ? 0 : checkLease(lease)).integer(0);
 }
 
@@ -232,7 +243,7 @@ function writeCompare(compare: Compare): void {
     .field(1, key)
     .field(2, COMPARE_TARGETS.indexOf(name))
     .field(3, indexOf("is", compare.is, OPERATORS));
-  if (name === "value") writer.field(5, toBytes(name, operand));
+  if (name === "value") writer.text(5, name, operand as Data);
   else writer.field(4, name === "lease" ? checkLease(operand) : checkInteger(name, operand));
   writer.field(6, end).integer(0);
 }
@@ -269,7 +280,7 @@ function writeOperation(op: Operation, depth: number): boolean {
     throw invalidArgument("operation", "{get}, {put, value} or {delete}", op);
   if ("get" in op) {
     checkFields("get", op, GET_FIELDS);
-    writeRange(toSpan(op.get), op);
+    writeRange(...toSpan(op.get), op);
     return false;
   }
   if ("put" in op) {
@@ -303,11 +314,12 @@ function simpleRequest(isRepeatable: boolean, kind: number, first?: number | big
 }
 
 export const encode = {
-  range: (span: Span, options: ListOptions) => request(true, () => writeRange(span, options)),
+  get: (key: Data, options: ListOptions) => request(true, () => writeRange(key, NO_END, options)),
+  range: (span: Span, options: ListOptions) => request(true, () => writeRange(...span, options)),
   rangeInTxn: (span: Span, options: ListOptions) =>
     request(true, () => {
       writer.integer(RequestKind.txn).integer(2); // the field of the branch `success`
-      writeRange(span, options);
+      writeRange(...span, options);
       writer.integer(0);
     }),
   put: (key: Data, value: Data, lease?: string) => request(false, () => writePut(key, value, lease)),
@@ -351,3 +363,12 @@ export const encode = {
     return writer.integer(0).integer(0).finish();
   },
 };
+
+/** Encodes what wasm/node/options.go decodes. */
+export function encodeOptions(o: NodeOptions): Uint8Array {
+  const dir = utf8.encode(o.dir);
+  const fields = [o.noSync, o.allowUnlocked, o.quota, o.history, o.keepAll, o.recent];
+  writer.begin().data(dir);
+  for (const field of fields) writer.integer(Number(field));
+  return writer.finish();
+}

@@ -1,5 +1,4 @@
-// In the module's input and between tabs, each message is preceded by its ID and its length, as 32-bit little-endian
-// integers.
+// In a batch, each message is preceded by its ID and its length, as 32-bit little-endian integers.
 
 export const HEADER_BYTES = 8;
 

@@ -1,8 +1,8 @@
 import { bindMethods } from "./bind.ts";
 import type { Reader } from "./decode.ts";
 import { type Call, encode, invalidArgument } from "./encode.ts";
+import { realEnvironment } from "./environment.ts";
 import { LeaseNotFoundError } from "./errors.ts";
-import { realEnvironment } from "./go.ts";
 import type { CallOptions, Data, LeaseStatus } from "./types.ts";
 
 type Send<T extends Data> = (call: Call, options: CallOptions) => Promise<Reader<T>>;

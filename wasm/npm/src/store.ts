@@ -14,7 +14,7 @@ import {
   toBytes,
   toSpan,
 } from "./encode.ts";
-import { realEnvironment } from "./go.ts";
+import { realEnvironment } from "./environment.ts";
 import { Lease } from "./lease.ts";
 import { takeTurn, withTurnTimeout } from "./turns.ts";
 import type {
@@ -100,7 +100,7 @@ export class Store<T extends Data = string> {
 
   /** Returns a key and its value, or undefined if the key doesn't exist. */
   async get(key: Data, options: GetOptions & CallOptions = {}): Promise<KeyValue<T> | undefined> {
-    const call = encode.range(toSpan(toBytes("key", key)), options);
+    const call = encode.get(key, options);
     return ((await this.#send(call, options, ["revision", "signal"])).result() as ListResult<T>).kvs[0];
   }
 
@@ -110,7 +110,7 @@ export class Store<T extends Data = string> {
     options: ListOptions & CallOptions = {},
   ): Promise<ListResult<T>> {
     const call = encode.range(toRange("list", keys), options);
-    return (await this.#send(call, options, LIST_FIELDS)).result() as ListResult<T>;
+    return (await this.#send(call, options, LIST_FIELDS)).longRange();
   }
 
   /**

@@ -1,5 +1,5 @@
 import { deferred } from "./deferred.ts";
-import { realEnvironment } from "./go.ts";
+import { realEnvironment } from "./environment.ts";
 
 /** The end of the last turn in each queue that is in use. */
 const queues = new Map<string, Promise<unknown>>();

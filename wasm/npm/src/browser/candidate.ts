@@ -1,12 +1,33 @@
 import { DamagedError, NoSpaceError, UnavailableError } from "../errors.ts";
-import { BUNDLER_ADVICE, NoStorageError } from "./errors.ts";
+import type { NodeOptions } from "../options.ts";
+import { BUNDLER_ADVICE, explainFailure, lacksSpace, NoStorageError, OUT_OF_SPACE } from "./errors.ts";
 import { holdLock } from "./locks.ts";
-import type { FromWorker, Start, ToClient, ToWorker } from "./protocol.ts";
+import { PageNode } from "./page-node.ts";
+import type { FromWorker, Join, ToClient, ToWorker } from "./protocol.ts";
+
+export interface CandidateSetup {
+  directory: string;
+  options: NodeOptions;
+  module: Promise<WebAssembly.Module>;
+  /** It is loaded in advance, because it may no longer be available when the tab takes over. */
+  worker: Worker;
+}
 
 export interface CandidateListener {
-  /** The tab has become the owner. The result starts its worker. */
-  elected(): Start;
+  /** The tab has become the owner. */
+  elected(): void;
+  /** A node in the page takes the client's calls from now on. */
+  serveInPage(node: PageNode): void;
+  /** Takes a reply of the node in the page. */
+  reply(id: number, reply: Uint8Array): void;
+  /** No node runs in the page, and a call without a reply was not executed. The result joins the next node. */
+  endInPage(): Join;
+  /** Takes a message of the node in the worker. */
   message(message: ToClient): void;
+  /** The worker has answered a probe, or has carried out file operations. */
+  alive(): void;
+  /** The node in the page has failed, but a new one can start. */
+  restart(reason: string): void;
   /** The worker can't be loaded, or the node can't start or has failed. */
   fail(error: Error): void;
 }
@@ -14,26 +35,25 @@ export interface CandidateListener {
 /** How long an owner that resigns waits for its node to close. Acknowledged writes don't depend on that. */
 const CLOSE_TIMEOUT_MS = 15_000;
 
-/** One place in the queue for a store's lock, with the worker that runs the node once it is granted. */
+/** One place in the queue for a store's lock, with the worker and the node that run once it is granted. */
 export class Candidate {
-  readonly #worker: Worker;
+  readonly #setup: CandidateSetup;
   readonly #listener: CandidateListener;
   readonly #ended = new AbortController();
+  /** The node in the page, from the election until it has closed. */
+  #pageNode: PageNode | undefined;
   #isOwner = false;
   #hasOpenedFiles = false;
   #closed: Promise<Error | undefined> | undefined;
   #onStopped: (error: Error | undefined) => void;
 
-  /** The worker is loaded in advance, because it may no longer be available when the tab takes over. */
-  constructor(worker: Worker, listener: CandidateListener) {
-    this.#worker = worker;
+  constructor({ options, ...setup }: CandidateSetup, listener: CandidateListener) {
+    const { worker, module } = setup;
+    this.#setup = { ...setup, options: { ...options, dir: "/data" } };
     this.#listener = listener;
     this.#onStopped = (error) => error && listener.fail(error);
-    worker.onmessage = ({ data }: MessageEvent<FromWorker>) => {
-      if (data.type === "recovering") this.#hasOpenedFiles = true;
-      else if (data.type !== "stopped") listener.message(data);
-      else this.#onStopped(data.error && restoreError(data.error));
-    };
+    module.then((module) => this.postMessage({ type: "module", module })).catch(listener.fail);
+    worker.onmessage = ({ data }: MessageEvent<FromWorker>) => this.#receive(data);
     worker.onerror = ({ message }) => {
       const reason =
         message ??
@@ -57,14 +77,16 @@ export class Candidate {
       () => {
         if (signal.aborted) return;
         this.#isOwner = true;
-        this.postMessage(this.#listener.elected());
+        this.#listener.elected();
+        this.postMessage({ type: "start", directory: this.#setup.directory });
+        this.#startInPage();
       },
       (error) => signal.aborted || this.#listener.fail(error),
     );
   }
 
   postMessage(message: ToWorker): void {
-    this.#worker.postMessage(message);
+    this.#setup.worker.postMessage(message);
   }
 
   /** Closes the node if it runs, and releases the lock. It resolves to the error of closing, if there is one. */
@@ -77,7 +99,8 @@ export class Candidate {
         this.terminate();
         resolve(error);
       };
-      if (this.#isOwner) this.postMessage({ type: "close" });
+      if (this.#pageNode) this.#closeInPage(() => this.#onStopped(undefined));
+      else if (this.#isOwner) this.postMessage({ type: "close" });
       else this.#onStopped(undefined);
     });
     return this.#closed;
@@ -86,10 +109,65 @@ export class Candidate {
   /** Stops the node as a crash would, and releases the lock. */
   terminate(): void {
     this.#isOwner = false;
-    this.#worker.onmessage = null;
-    this.#worker.onerror = null;
-    this.#worker.terminate();
+    // This comes first, or the page could answer a read after the next owner has taken a write.
+    this.#pageNode?.kill();
+    this.#pageNode = undefined;
+
+    const { worker } = this.#setup;
+    worker.onmessage = null;
+    worker.onerror = null;
+    worker.terminate();
     this.#ended.abort();
+  }
+
+  #receive(message: FromWorker): void {
+    if (message.type === "disk" || message.type === "probe") {
+      this.#listener.alive();
+      if (message.type === "disk") this.#pageNode?.receive(message);
+    } else if (message.type === "opened") {
+      this.#hasOpenedFiles = true;
+      if (message.isForPage) this.#pageNode?.allowFiles();
+      else this.#handOver();
+    } else if (message.type === "shared") {
+      this.#handOver();
+    } else if (message.type === "stopped") {
+      this.#onStopped(message.error && restoreError(message.error));
+    } else {
+      this.#listener.message(message);
+    }
+  }
+
+  /** Starts a node while the worker opens the files, because it's too early to know whether the page may run one. */
+  #startInPage(): void {
+    const node = new PageNode(this.#setup.module, this.#setup.options, {
+      post: (message) => this.postMessage(message),
+      opened: () => this.#listener.serveInPage(node),
+      reply: this.#listener.reply,
+      handOver: () => this.#handOver(),
+      fail: (error, wasOpen) => {
+        if (wasOpen && lacksSpace(error) && !this.#closed) {
+          this.terminate();
+          this.#listener.restart(OUT_OF_SPACE);
+        } else {
+          this.#onStopped(explainFailure(error));
+        }
+      },
+    });
+    this.#pageNode = node;
+  }
+
+  /** Moves the node to the worker, unless it is there or is being closed. */
+  #handOver(): void {
+    if (this.#closed) return;
+    this.#closeInPage((join) => this.postMessage({ type: "serve", options: this.#setup.options, join }));
+  }
+
+  /** Closes the node in the page, and then calls back unless that fails. A second call replaces the callback. */
+  #closeInPage(onClosed: (join: Join) => void): void {
+    this.#pageNode?.close(() => {
+      this.#pageNode = undefined;
+      onClosed(this.#listener.endInPage());
+    });
   }
 }
 

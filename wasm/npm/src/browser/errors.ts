@@ -88,3 +88,18 @@ export function storageError(cause: unknown): Error {
     { cause },
   );
 }
+
+/** Why a node is restarted after it has failed for lack of space. It can still be started for reading. */
+export const OUT_OF_SPACE = "the origin's quota or the disk is full";
+
+export function lacksSpace(error: unknown): boolean {
+  return error instanceof NoSpaceError || isQuotaError(error) || /no space left/i.test(String(error));
+}
+
+/** Returns the error for the caller if a node can't start or has failed. */
+export function explainFailure(cause: unknown): Error {
+  if (cause instanceof NoSpaceError) return cause;
+  if (lacksSpace(cause)) return storageFull(cause);
+  if (cause instanceof DOMException) return storageError(cause);
+  return cause instanceof Error ? cause : new Error(String(cause));
+}

@@ -1,6 +1,7 @@
 import { checkFields, invalidArgument } from "../encode.ts";
-import { nodeOptions, OPEN_OPTIONS, startEngine } from "../engine.ts";
+import { startEngine } from "../engine.ts";
 import { UnavailableError } from "../errors.ts";
+import { nodeOptions, OPEN_OPTIONS } from "../options.ts";
 import { Store } from "../store.ts";
 import type { OpenOptions } from "../types.ts";
 import { BUNDLER_ADVICE } from "./errors.ts";

@@ -1,7 +1,12 @@
 // How tabs share a store.
 //
-// Each `open` is a client, and waits for the store's Web Lock. The one that gets it is the owner: its worker runs the
-// node. The browser releases the lock when the tab dies, and the next client recovers the node from its files.
+// Each `open` is a client, and waits for the store's Web Lock. The one that gets it is the owner, and runs the node.
+// The browser releases the lock when the tab dies, and the next client recovers the node from its files.
+//
+// While the owner is the only client and the store is small, the node runs in the page, and the owner's worker only
+// carries out its file operations. Otherwise the worker runs the node too, so that neither the page nor other tabs wait
+// for each other. To hand over, the page closes its node in order, and the worker opens the same files. The rest of
+// this comment is about a node in the worker.
 //
 // An owner announces itself on the store's BroadcastChannel, and each client answers with a request to join. The
 // owner welcomes it to a new session on the client's own channel, which then carries calls and replies. Each batch
@@ -13,14 +18,15 @@
 // An owner that is closed answers the calls that it has begun, ignores the others, and says farewell. Its clients then
 // know that a call without a reply was not executed, and send it to the next owner. A tab that is being unloaded or
 // frozen has no time for that. It only announces that it has left, so that later calls wait for the next owner.
-import type { NodeOptions } from "../engine.ts";
+
 import { HEADER_BYTES, writeMessage } from "../framing.ts";
+import type { NodeOptions } from "../options.ts";
 
 /**
  * Those who share a store may run different releases of the package. Increase this when these messages, nodewire's, or
  * the registry of node/shared.ts change.
  */
-export const PROTOCOL_VERSION = 6;
+export const PROTOCOL_VERSION = 7;
 
 /** Returns the names of a store's locks and channel, given the result of `findDirectory`. */
 export function storeNames(directory: string) {
@@ -82,15 +88,40 @@ export type ToClient =
   | { type: "farewell"; session: string }
   | { type: "refusal"; attempt: number; reason: string };
 
-export interface Start {
-  type: "start";
-  directory: string;
+/**
+ * The page runs a node only if its files have at most this many bytes, and until the store has this size. Recovering,
+ * listing, and exporting each take one task, whose length grows with them.
+ */
+export const MAX_FILE_BYTES_IN_PAGE = 512 << 10;
+export const MAX_STORE_BYTES_IN_PAGE = 4 << 20;
+
+/** A batch of file operations of the node in the page, or their results. */
+export interface DiskMessage {
+  type: "disk";
+  id: number;
+  bytes: Uint8Array;
+}
+
+/** Makes the worker run the node. The page's own has closed its files, or has never opened them. */
+export interface Serve {
+  type: "serve";
   options: NodeOptions;
   /** The owner's own client, whose messages go directly to the worker. */
   join: Join;
 }
 
-export type ToWorker = Start | Batch | { type: "module"; module: WebAssembly.Module } | { type: "close" };
+export type ToWorker =
+  | { type: "module"; module: WebAssembly.Module }
+  /** The tab has the store's lock, so the worker can open the files. */
+  | { type: "start"; directory: string }
+  | DiskMessage
+  /** The node in the page has recovered. */
+  | { type: "recovered" }
+  /** Asks for the same message as a sign of life. */
+  | { type: "probe" }
+  | Serve
+  | Batch
+  | { type: "close" };
 
 /** The worker's last message. An error loses its class on the way, so it is sent by name. */
 export interface Stopped {
@@ -98,8 +129,15 @@ export interface Stopped {
   error?: { name: string; message: string };
 }
 
-/** "recovering" says that the files are open, and the node is being started. */
-export type FromWorker = ToClient | Stopped | { type: "recovering" };
+export type FromWorker =
+  /** The files are open. Unless `isForPage` is set, the worker ignores the page's operations and waits for Serve. */
+  | { type: "opened"; isForPage: boolean }
+  | DiskMessage
+  | { type: "probe" }
+  /** Another client wants to join, so the page must hand over. */
+  | { type: "shared" }
+  | ToClient
+  | Stopped;
 
 /** Collects messages in one buffer, which is much cheaper to post than an array of small ones. */
 export class BatchWriter {

@@ -1,9 +1,9 @@
 import type { Connection, Listener } from "../connection.ts";
 import { type Deferred, deferred } from "../deferred.ts";
 import { CallKind } from "../encode.ts";
-import { formatOptions, type NodeOptions } from "../engine.ts";
 import { StoreError, UnavailableError } from "../errors.ts";
 import { readMessages } from "../framing.ts";
+import { formatOptions, type NodeOptions } from "../options.ts";
 import { Candidate } from "./candidate.ts";
 import { checkStorage, DestroyedError, errorName, startWorker, storageError } from "./errors.ts";
 import { isMissing, storesDirectory, whenClosed } from "./handles.ts";
@@ -28,6 +28,14 @@ export interface SharedOptions {
   module(): Promise<WebAssembly.Module>;
   /** Starts a worker that runs worker.ts. */
   worker(): Worker;
+}
+
+/** A client's link to one node. That of a node in the page has no ID, because no messages pass. */
+interface Session {
+  id?: string;
+  send(id: number, call: Uint8Array): void;
+  /** Asks for a sign of life. */
+  probe(): void;
 }
 
 /** How long the owner may be silent while a client waits. It is counted in ticks, so a tab's own pauses don't count. */
@@ -67,7 +75,7 @@ export class SharedConnection implements Connection {
   #candidate: Candidate | undefined;
   #attempt = 0;
   /** The current session, or undefined from the end of one owner until the welcome of the next. */
-  #session: { id: string; calls: BatchWriter } | undefined;
+  #session: Session | undefined;
   /** The reason that the listener will be given when the current session ends. */
   #endReason = OWNER_GONE;
   /** The calls that wait for a session. */
@@ -122,7 +130,7 @@ export class SharedConnection implements Connection {
       }
       this.#unanswered.add(id);
     }
-    if (this.#session) this.#session.calls.add(id, call);
+    if (this.#session) this.#session.send(id, call);
     else this.#unsent.push([id, call]);
   }
 
@@ -193,17 +201,24 @@ export class SharedConnection implements Connection {
   }
 
   #newCandidate(): Candidate {
-    const { options, worker } = this.#setup;
     const { directory } = this.#names;
-    const candidate = new Candidate(startWorker(worker), {
-      elected: () => ({ type: "start", directory, options, join: this.#endSession() }),
-      message: (message) => this.#receive(message),
-      fail: (error) => this.#fail(error),
-    });
-    this.#module
-      .then((module) => candidate.postMessage({ type: "module", module }))
-      .catch((error) => this.#fail(error));
-    return candidate;
+    const worker = startWorker(this.#setup.worker);
+    return new Candidate(
+      { directory, options: this.#setup.options, module: this.#module, worker },
+      {
+        elected: () => this.#endSession(),
+        serveInPage: (node) => this.#beginSession(node),
+        reply: (id, reply) => this.#reply(id, reply),
+        endInPage: () => this.#endSession(true),
+        message: (message) => this.#receive(message),
+        alive: () => (this.#silentSeconds = 0),
+        restart: (reason) => {
+          this.#endReason = reason;
+          void this.#stepDown();
+        },
+        fail: (error) => this.#fail(error),
+      },
+    );
   }
 
   #requeue(): void {
@@ -270,14 +285,11 @@ export class SharedConnection implements Connection {
     if (message.type === "batch") {
       if (message.session !== this.#session?.id) return;
       this.#silentSeconds = 0;
-      readMessages(message.messages, (id, reply) => {
-        this.#unanswered.delete(id);
-        if (id !== PROBE_ID) this.#listener.reply(id, reply);
-      });
+      readMessages(message.messages, (id, reply) => this.#reply(id, reply));
     } else if (message.type === "farewell") {
       if (message.session === this.#session?.id) this.#announce(this.#endSession(true));
     } else if (message.attempt === this.#attempt && !this.#session) {
-      if (message.type === "welcome") this.#beginSession(message.session);
+      if (message.type === "welcome") this.#beginWorkerSession(message.session);
       else
         this.#fail(
           new UnavailableError(`another tab has opened the store ${message.reason}; close that tab first`),
@@ -285,18 +297,28 @@ export class SharedConnection implements Connection {
     }
   }
 
-  #beginSession(id: string): void {
+  #reply(id: number, reply: Uint8Array): void {
+    this.#unanswered.delete(id);
+    if (id !== PROBE_ID) this.#listener.reply(id, reply);
+  }
+
+  #beginWorkerSession(id: string): void {
     const port = this.#candidate?.isOwner ? this.#candidate : this.#channel;
     const calls = new BatchWriter((messages) => {
       if (this.#session?.id === id)
         port.postMessage({ type: "batch", session: id, messages, overlaps: !this.#wasIdle });
       this.#wasIdle = false;
     });
-    this.#session = { id, calls };
+    const probe = () => calls.add(PROBE_ID, Uint8Array.of(CallKind.status));
+    this.#beginSession({ id, send: (id, call) => calls.add(id, call), probe });
+    probe(); // the owner waits for a first batch, even if there is nothing to restore
+  }
+
+  #beginSession(session: Session): void {
+    this.#session = session;
     this.#endReason = OWNER_GONE;
     this.#silentSeconds = 0;
-    for (const [id, call] of this.#unsent.splice(0)) calls.add(id, call);
-    this.#probe(); // the owner waits for a first batch, even if there is nothing to restore
+    for (const [id, call] of this.#unsent.splice(0)) session.send(id, call);
     for (const waiter of this.#waiting.splice(0)) waiter.resolve();
   }
 
@@ -350,16 +372,12 @@ export class SharedConnection implements Connection {
     this.#silentSeconds++;
     if (this.#silentSeconds < STALL_SECONDS) {
       // A call may be slow although the owner is fine. The reply to a probe then resets #silentSeconds.
-      if (!awaitsSession) this.#probe();
+      if (!awaitsSession) this.#session?.probe();
     } else if (this.#isOpen) {
       this.#stall();
     } else {
       this.#fail(stalled()); // this makes `open` fail
     }
-  }
-
-  #probe(): void {
-    this.#session?.calls.add(PROBE_ID, Uint8Array.of(CallKind.status));
   }
 
   /** Fails the calls that wait for a silent owner. The connection stays open, because the owner may recover. */

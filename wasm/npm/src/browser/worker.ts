@@ -1,9 +1,10 @@
-// The worker in which the owner runs the node. It is idle until its tab has the store's lock.
+// The owner's worker, which has the files and may also run the node. It is idle until its tab has the store's lock.
 import type { Connection } from "../connection.ts";
 import { deferred } from "../deferred.ts";
+import type { Disk } from "../disk.ts";
 import { startEngine } from "../engine.ts";
-import { NoSpaceError } from "../errors.ts";
-import { isQuotaError, storageDenied, storageError, storageFull } from "./errors.ts";
+import { nextTurn } from "../environment.ts";
+import { explainFailure, lacksSpace, OUT_OF_SPACE, storageDenied } from "./errors.ts";
 import { fileHandle, openAccess, whenClosed } from "./handles.ts";
 import { openDirectory } from "./names.ts";
 import { openFileSystem } from "./opfs.ts";
@@ -11,10 +12,11 @@ import { Owner } from "./owner.ts";
 import {
   type Announcement,
   clientName,
+  type DiskMessage,
   type FromWorker,
   findClients,
-  type Start,
-  type Stopped,
+  MAX_FILE_BYTES_IN_PAGE,
+  type Serve,
   storeNames,
   type ToWorker,
 } from "./protocol.ts";
@@ -28,64 +30,112 @@ const compiled = deferred<WebAssembly.Module>();
 /** Resolves if the node fails. It answers no calls after that. */
 const failed = deferred<void>();
 
+/** Resolves if the files are open for the node in the page. */
+const pageFiles = deferred<Files>();
+
+/** Resolves when the page has no node, and this worker is to run one. */
+const handedOver = deferred<Serve>();
+
+/** Resolves when this worker serves the clients. */
+const started = deferred<Owner>();
+
 let serving: { client: string; owner: Owner; node: Connection } | undefined;
 
+type Files = Awaited<ReturnType<typeof openFileSystem>>;
+
+/**
+ * A loop over `list` has a hold that only its node knows about. After a handover, all history is held for this long, so
+ * that the loop's next read can renew it.
+ */
+const HANDOVER_HOLD_MS = 5000;
+
+const post = (message: FromWorker) => postMessage(message);
+
 addEventListener("message", ({ data }: MessageEvent<ToWorker>) => {
-  if (data.type === "batch") serving?.owner.receive(serving.client, data);
+  if (data.type === "disk") operate(data).catch(stop);
+  else if (data.type === "batch") serving?.owner.receive(serving.client, data);
   else if (data.type === "module") compiled.resolve(data.module);
-  else if (data.type === "start") serve(data).catch(stop);
+  else if (data.type === "start") start(data.directory).catch(stop);
+  else if (data.type === "recovered") void pageFiles.promise.then((files) => files.endStart());
+  else if (data.type === "probe") post(data);
+  else if (data.type === "serve") handedOver.resolve(data);
   else close().then(() => stop(), stop);
 });
+
+async function operate({ id, bytes }: DiskMessage): Promise<void> {
+  const { disk } = await pageFiles.promise;
+  post({ type: "disk", id, bytes: await disk(bytes) });
+}
 
 async function close(): Promise<void> {
   await Promise.race([serving?.owner.leave(serving.client), failed.promise]);
   await serving?.node.close();
 }
 
-async function serve({ options, join, ...start }: Start): Promise<void> {
-  const names = storeNames(start.directory);
+/** Opens the files, and lets the page use them if its node may run. */
+async function start(directoryName: string): Promise<void> {
+  const names = storeNames(directoryName);
   // Until this returns, the previous owner's worker might still answer the clients' requests to join.
   const { directory, lock } = await lockDirectory(names.directory);
   const announcements = new BroadcastChannel(names.channel);
   // Clients learn now that the previous owner is gone, and keep their new calls until they are welcomed.
-  const started = deferred<Owner>();
+  const joined = deferred<void>();
   announcements.onmessage = ({ data }: MessageEvent<Announcement>) => {
-    if (data.type === "join") void started.promise.then((owner) => owner.join(data));
+    if (data.type !== "join") return;
+    joined.resolve();
+    void started.promise.then((owner) => owner.join(data));
   };
   announcements.postMessage({ type: "elected" } satisfies Announcement);
 
   const restart = (reason: string) =>
     announcements.postMessage({ type: "restart", reason } satisfies Announcement);
-  const [{ fs, endStart }, clients] = await Promise.all([
-    openFileSystem(directory, lock, {
-      afterFlush: admitCalls,
-      onSpace: () => restart("there is space for writes again"),
-    }),
+  const [files, clients] = await Promise.all([
+    openFileSystem(directory, lock, { onSpace: () => restart("there is space for writes again") }),
     findClients(names.channel),
   ]);
-  postMessage({ type: "recovering" } satisfies FromWorker);
-  // A node that has run out of space can still be started again for reading.
+  const isForPage = clients.length <= 1 && (await files.size()) <= MAX_FILE_BYTES_IN_PAGE;
+  post({ type: "opened", isForPage });
+  if (isForPage) {
+    pageFiles.resolve(files);
+    void joined.promise.then(() => post({ type: "shared" }));
+  }
+
+  const owner = await serve(await handedOver.promise, files, names.channel, restart);
+  if (isForPage) owner.holdHistory(HANDOVER_HOLD_MS);
+  started.resolve(owner);
+}
+
+/** Runs the node, and welcomes the owner's own client. */
+async function serve(
+  { options, join }: Serve,
+  files: Files,
+  channel: string,
+  restart: (reason: string) => void,
+): Promise<Owner> {
   const fail = (error: Error) => {
     failed.resolve();
-    if (lacksSpace(error)) restart("the origin's quota or the disk is full");
+    if (lacksSpace(error)) restart(OUT_OF_SPACE);
     else stop(error);
   };
+  const [module, fileBytes, clients] = await Promise.all([
+    compiled.promise,
+    files.size(),
+    findClients(channel),
+  ]);
+  files.beginStart();
   const node = await startEngine(
-    {
-      module: await compiled.promise,
-      options: { ...options, dir: "/data", allowUnlocked: true },
-      globals: { fs },
-    },
+    { module, options, disk: admittingCalls(files.disk), fileBytes },
     { reply: (id, reply) => serving?.owner.reply(id, reply), fail },
   );
-  endStart();
+  files.endStart();
+
   const owner = new Owner(node, join.options, clients);
   // A client releases its lock when it closes, or when its tab dies.
   for (const client of clients)
     void navigator.locks.request(clientName(client), () => owner.stopAwaiting(client));
   serving = { client: join.client, owner, node };
-  owner.join(join, { postMessage: (message) => postMessage(message) });
-  started.resolve(owner);
+  owner.join(join, { postMessage: post });
+  return owner;
 }
 
 /**
@@ -103,35 +153,19 @@ async function lockDirectory(name: string) {
   return { directory, lock };
 }
 
-const taskChannel = new MessageChannel();
-const taskWaiters: (() => void)[] = [];
-taskChannel.port1.onmessage = () => taskWaiters.shift()?.();
-
 /**
- * A flush blocks the worker. This lets in the calls that have arrived meanwhile, so that they share the next one. It
- * posts a message because `setTimeout` has a minimum delay, and even that is too slow for a lone caller.
+ * A flush blocks the worker. This lets in the calls that have arrived meanwhile, so that they share the next one. A lone
+ * caller would only lose time by it.
  */
-function admitCalls(): Promise<void> | undefined {
-  if (!serving?.owner.hasConcurrentCalls) return;
-  taskChannel.port2.postMessage(null);
-  return new Promise((resolve) => taskWaiters.push(resolve));
+function admittingCalls(disk: Disk): Disk {
+  return (operations) => {
+    const results = disk(operations);
+    if (!serving?.owner.hasConcurrentCalls) return results;
+    return new Promise((resolve) => nextTurn(() => resolve(results)));
+  };
 }
 
 function stop(cause?: unknown): void {
-  const error = cause === undefined ? undefined : explain(cause);
-  postMessage({
-    type: "stopped",
-    ...(error && { error: { name: error.name, message: error.message } }),
-  } satisfies Stopped);
-}
-
-function lacksSpace(error: unknown): boolean {
-  return error instanceof NoSpaceError || isQuotaError(error) || /no space left/i.test(String(error));
-}
-
-function explain(cause: unknown): Error {
-  if (cause instanceof NoSpaceError) return cause;
-  if (lacksSpace(cause)) return storageFull(cause);
-  if (cause instanceof DOMException) return storageError(cause);
-  return cause instanceof Error ? cause : new Error(String(cause));
+  const error = cause === undefined ? undefined : explainFailure(cause);
+  post({ type: "stopped", ...(error && { error: { name: error.name, message: error.message } }) });
 }

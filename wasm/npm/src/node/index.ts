@@ -1,3 +1,4 @@
+import { readdirSync, statSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import path from "node:path";
 import timers from "node:timers";
@@ -5,13 +6,13 @@ import { fileURLToPath } from "node:url";
 import type { Connection } from "../connection.ts";
 import { isWatchResponse } from "../decode.ts";
 import { CallKind, checkFields, invalidArgument } from "../encode.ts";
-import { type NodeOptions, nodeOptions, OPEN_OPTIONS, startEngine } from "../engine.ts";
+import { startEngine } from "../engine.ts";
+import { realEnvironment } from "../environment.ts";
 import { UnavailableError } from "../errors.ts";
-import { realEnvironment } from "../go.ts";
+import { type NodeOptions, nodeOptions, OPEN_OPTIONS } from "../options.ts";
 import { Store } from "../store.ts";
 import type { OpenOptions } from "../types.ts";
 import { unfaked } from "../unfaked.ts";
-import { FileErrors } from "./file-errors.ts";
 import { nodeFiles } from "./files.ts";
 import { connectShared, type NodeListener, type StartNode } from "./shared.ts";
 import { realNow } from "./time.ts";
@@ -96,8 +97,17 @@ const environment = {
   clearTimeout,
 };
 
-/** Go takes a path like C:/data for relative, and would put the working directory before it. */
-const hostProcess = { __proto__: process, cwd: () => "" };
+/** Returns the size of the files in a data directory, or 0 if it can't be read, which the node will report. */
+function directorySize(dir: string): number {
+  try {
+    const files = readdirSync(dir, { recursive: true, withFileTypes: true }).filter((entry) =>
+      entry.isFile(),
+    );
+    return files.reduce((sum, { parentPath, name }) => sum + statSync(path.join(parentPath, name)).size, 0);
+  } catch {
+    return 0;
+  }
+}
 
 /** Starts a node. It keeps the process alive only while a call is pending or a watch is open. */
 async function startNode(
@@ -106,7 +116,6 @@ async function startNode(
   listener: NodeListener,
 ): Promise<Connection> {
   const files = nodeFiles();
-  const fileErrors = new FileErrors();
   const keepAlive = setInterval(() => {}, 2 ** 30);
   const release = () => {
     clearInterval(keepAlive);
@@ -114,7 +123,7 @@ async function startNode(
   };
   let pending = 0;
   const engine = await startEngine(
-    { module, options, environment, globals: { fs: fileErrors.guard(files.fs), process: hostProcess } },
+    { module, options, environment, disk: files.disk, fileBytes: directorySize(options.dir) },
     {
       reply(id, reply) {
         if (!isWatchResponse(reply) && --pending === 0) keepAlive.unref();
@@ -122,12 +131,12 @@ async function startNode(
       },
       fail(error) {
         release();
-        listener.fail(fileErrors.explain(error));
+        listener.fail(error);
       },
     },
   ).catch((error) => {
     release();
-    throw fileErrors.explainStart(error);
+    throw files.explainStart(error);
   });
   keepAlive.unref();
   return {

@@ -3,8 +3,8 @@
 import { realpathSync, statSync } from "node:fs";
 import { PROTOCOL_VERSION } from "../browser/protocol.ts";
 import type { Connection, Listener } from "../connection.ts";
-import { formatOptions, type NodeOptions } from "../engine.ts";
 import { UnavailableError } from "../errors.ts";
+import { formatOptions, type NodeOptions } from "../options.ts";
 import { type Caller, Router } from "../router.ts";
 
 export type NodeListener = Pick<Listener, "reply" | "fail">;

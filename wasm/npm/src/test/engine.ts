@@ -1,7 +1,8 @@
 import { readFile } from "node:fs/promises";
 import { promisify } from "node:util";
 import { gunzip } from "node:zlib";
-import { type Environment, type GoProgram, startGo } from "../go.ts";
+import type { Environment } from "../environment.ts";
+import { type GoProgram, startGo } from "../go.ts";
 import { type Clock, seededRandom } from "./clock.ts";
 import type { Command, Result } from "./protocol.ts";
 
