@@ -25,10 +25,10 @@ bench-wasm: $(BENCHSTAT) ## The checker, the levels and the exercises, compiled 
 bench-web: build ## The playground in Chromium: download, start-up, frame times and memory.
 	$(Q)$(WITH_BROWSER) $(WEB) bench
 
-bench-npm: $(TEST_ARCHIVE) bin/compat/castaway $(BENCHSTAT) ## The npm package in Chromium, beside its peers, and reopening a large store.
+bench-npm: $(TEST_ARCHIVE) bin/compat/castaway $(BENCHSTAT) ## The npm package in Chromium and Node, beside its peers, and reopening a large store.
 	$(Q)$(WITH_BROWSER) $(PACKAGE) bench -- $(ROUNDS)
 	$(Q)rm -rf bin/compat/reopen
-	$(call measure,node wasm/npm/bench/reopen.js bin/compat/castaway bin/compat/reopen)
+	$(call measure,node wasm/npm/bench/node.js bin/compat && node wasm/npm/bench/reopen.js bin/compat/castaway bin/compat/reopen)
 
 bench-compat: $(BENCHSTAT) ## The store and the Raft core, compared with etcd's (BENCH: a regular expression).
 	$(call measure,cd tools/compat && $(GO_BENCH) -bench '$(BENCH)' . ./etcdraft)

@@ -4,39 +4,51 @@ import { readdirSync, readFileSync } from "node:fs";
 import path from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { brotliCompressSync } from "node:zlib";
-import type { Browser, CDPSession } from "puppeteer-core";
+import type { Browser, CDPSession, Page } from "puppeteer-core";
 import { launch } from "../test/browser/browser.ts";
 import { Project } from "../test/browser/project.ts";
+import { type fill, type run, WORKLOADS } from "./app/workloads.js";
 
 declare global {
-  var firstPut: (store: string) => Promise<number>;
-  var runWorkload: (operation: string, concurrency: number, count: number) => Promise<number>;
+  /** See app/main.js. */
+  var bench: {
+    start(store: string, operation: string): Promise<number>;
+    run: typeof run;
+    fill: typeof fill;
+    stall(step: string, keys: number, valueBytes: number): Promise<number>;
+  };
 }
 
 const SQLITE = "@sqlite.org/sqlite-wasm@3.55.0-build1";
-const STORES = ["castaway", "sqlite-wasm", "IndexedDB"] as const;
-type StoreName = (typeof STORES)[number];
+/** Another tab has opened this store first. sqlite-wasm can't share one. */
+const SECOND_TAB = "castaway, second tab";
+const STORES = ["castaway", SECOND_TAB, "sqlite-wasm", "IndexedDB"];
 
-// The first one creates the keys that the others read.
-// `maxRatio` is the target for our time divided by sqlite-wasm's.
-const WORKLOADS = [
-  { name: "puts, 64 at a time", operation: "put", concurrency: 64, count: 6400, maxRatio: 1.2 },
-  { name: "gets, 64 at a time", operation: "get", concurrency: 64, count: 9600, maxRatio: 1 },
-  { name: "puts, one at a time", operation: "put", concurrency: 1, count: 2000, maxRatio: 1.2 },
-  { name: "gets, one at a time", operation: "get", concurrency: 1, count: 4000, maxRatio: 1 },
-  { name: "CAS, one at a time", operation: "cas", concurrency: 1, count: 1500, maxRatio: 1.2 },
+const FIRST_PUT = { name: "first put", maxRatio: 0.9 };
+const REOPEN = "reopening 20 MB";
+const MAX_DOWNLOAD_BYTES = 600_000;
+
+/** Stores near the limits for a node in the page, and of 20 MB. */
+const STALL_STORES = [
+  { keys: 4000, valueBytes: 100 },
+  { keys: 20_000, valueBytes: 100 },
+  { keys: 10_000, valueBytes: 2000 },
+  { keys: 150_000, valueBytes: 100 },
 ];
+const STALL_STEPS = ["fill", "list", "export", "snapshot", "open"];
 
-const FIRST_PUT = "first put";
-const MAX_FIRST_PUT_RATIO = 1.25;
-const MAX_MODULE_BYTES = 897_000;
+/** The values of each figure by round, under a key of the form "row/column/metric". */
+class Samples {
+  readonly #values = new Map<string, number[]>();
 
-interface Sample {
-  store: StoreName;
-  workload: string;
-  /** Milliseconds for the first put, and otherwise microseconds per operation. */
-  cpu: number;
-  elapsed: number;
+  add(row: string, column: string, metrics: Record<string, number>, scale = 1): void {
+    for (const [metric, value] of Object.entries(metrics))
+      this.#values.set(`${row}/${column}/${metric}`, [...this.get(row, column, metric), value * scale]);
+  }
+
+  get(row: string, column: string, metric: string): number[] {
+    return this.#values.get(`${row}/${column}/${metric}`) ?? [];
+  }
 }
 
 /** Measures the CPU time of all of the browser's processes. */
@@ -67,82 +79,140 @@ class CpuMeter {
   }
 }
 
-/** Runs all workloads on one store. A new origin has neither files nor compiled code. */
-async function measureStore(
-  browser: Browser,
-  meter: CpuMeter,
-  url: string,
-  store: StoreName,
-): Promise<Sample[]> {
-  const page = await browser.newPage();
-  await page.goto(url);
-  await meter.settle();
-  const first = await meter.measure(() => page.evaluate((store) => firstPut(store), store));
-  const samples: Sample[] = [{ store, workload: FIRST_PUT, ...first }];
-  const run = ({ operation, concurrency }: (typeof WORKLOADS)[number], count: number) =>
-    page.evaluate((...args) => runWorkload(...args), operation, concurrency, count);
-  for (const workload of WORKLOADS) await run(workload, workload.count / 2); // for the JIT compilers
-  for (const workload of WORKLOADS) {
-    await meter.settle();
-    const { cpu, elapsed } = await meter.measure(() => run(workload, workload.count));
-    const scale = 1000 / workload.count;
-    samples.push({ store, workload: workload.name, cpu: cpu * scale, elapsed: elapsed * scale });
+/** Opens tabs at one origin. A new origin has neither files nor compiled code. */
+class Visit {
+  readonly meter: CpuMeter;
+  readonly #browser: Browser;
+  readonly #url: string;
+  readonly #tabs: Page[] = [];
+
+  constructor(browser: Browser, meter: CpuMeter, url: string) {
+    this.#browser = browser;
+    this.meter = meter;
+    this.#url = url;
   }
-  await page.close();
-  return samples;
+
+  async newTab(): Promise<Page> {
+    const page = await this.#browser.newPage();
+    this.#tabs.push(page);
+    await page.goto(this.#url);
+    await this.meter.settle();
+    return page;
+  }
+
+  async closeTabs(): Promise<void> {
+    for (const page of this.#tabs.splice(0)) await page.close();
+  }
 }
 
-type Metric = "cpu" | "elapsed";
+/** Runs all workloads on one store. Starts are measured in milliseconds, and operations in microseconds. */
+async function measureStore(visit: Visit, store: string, samples: Samples): Promise<void> {
+  const { meter } = visit;
+  const start = (page: Page, operation: string) =>
+    page.evaluate((...args) => bench.start(...args), store === SECOND_TAB ? "castaway" : store, operation);
+  const measureStart = async (row: string, operation: string) => {
+    if (store === SECOND_TAB) await start(await visit.newTab(), operation);
+    const page = await visit.newTab();
+    samples.add(row, store, await meter.measure(() => start(page, operation)));
+    return page;
+  };
 
-function summarize(samples: Sample[], store: StoreName, workload: string, metric: Metric) {
-  const values = samples.filter((s) => s.store === store && s.workload === workload).map((s) => s[metric]);
-  values.sort((a, b) => a - b);
-  const at = (index: number) => values.at(index) ?? NaN;
-  const median = (at(Math.floor((values.length - 1) / 2)) + at(Math.floor(values.length / 2))) / 2;
-  return { median, min: at(0), max: at(-1) };
+  const page = await measureStart(FIRST_PUT.name, "put");
+  // This is for the JIT compilers.
+  for (const w of WORKLOADS) await page.evaluate((w) => bench.run(w), { ...w, count: w.count / 2 });
+  for (const w of WORKLOADS) {
+    await meter.settle();
+    samples.add(
+      w.name,
+      store,
+      await meter.measure(() => page.evaluate((w) => bench.run(w), w)),
+      1000 / w.count,
+    );
+  }
+
+  await page.evaluate(() => bench.fill());
+  await visit.closeTabs();
+  await measureStart(REOPEN, "get");
+  await visit.closeTabs();
 }
 
-const format = (n: number) => Math.round(n).toLocaleString("en");
+type StallStore = (typeof STALL_STORES)[number];
+
+const stallRow = ({ keys, valueBytes }: StallStore) =>
+  `${format(keys)} values of ${format(valueBytes)} bytes`;
+
+async function measureStalls(visit: Visit, store: StallStore, samples: Samples): Promise<void> {
+  const stall = (page: Page, step: string) =>
+    page.evaluate((...args) => bench.stall(...args), step, store.keys, store.valueBytes);
+  let page = await visit.newTab();
+  await stall(page, "open");
+  for (const step of STALL_STEPS) {
+    if (step === "open") page = await visit.closeTabs().then(() => visit.newTab());
+    samples.add(stallRow(store), step, { stall: await stall(page, step) });
+  }
+  await visit.closeTabs();
+}
+
+function median(values: number[]): number {
+  const sorted = values.toSorted((a, b) => a - b);
+  return ((sorted[(sorted.length - 1) >> 1] ?? NaN) + (sorted[sorted.length >> 1] ?? NaN)) / 2;
+}
+
+const format = (n: number, digits = n < 10 ? 1 : 0) =>
+  n.toLocaleString("en", { minimumFractionDigits: digits, maximumFractionDigits: digits });
+
+function formatSpread(values: number[], digits?: number): string {
+  const [min, max] = [Math.min(...values), Math.max(...values)];
+  return `${format(median(values), digits)} (${format(min, digits)}–${format(max, digits)})`;
+}
 
 function formatTable(header: readonly string[], rows: string[][]): string {
   const line = (cells: readonly string[]) => `| ${cells.join(" | ")} |`;
   return [line(header), `|${"---|".repeat(header.length)}`, ...rows.map(line), ""].join("\n");
 }
 
-function formatMetric(samples: Sample[], title: string, metric: Metric): string {
-  const rows = [FIRST_PUT, ...WORKLOADS.map((w) => w.name)].map((workload) => [
-    `${workload}, ${workload === FIRST_PUT ? "ms" : "µs"}`,
-    ...STORES.map((store) => {
-      const { median, min, max } = summarize(samples, store, workload, metric);
-      return `${format(median)} (${format(min)}–${format(max)})`;
-    }),
-  ]);
+function formatMetric(samples: Samples, title: string, metric: string): string {
+  const row = (name: string, unit: string) => [
+    `${name}, ${unit}`,
+    ...STORES.map((store) => formatSpread(samples.get(name, store, metric))),
+  ];
+  const rows = [row(FIRST_PUT.name, "ms"), ...WORKLOADS.map((w) => row(w.name, "µs")), row(REOPEN, "ms")];
   return formatTable([title, ...STORES], rows);
 }
 
-function formatTargets(samples: Sample[], moduleBytes: number): string {
+function formatTargets(samples: Samples, downloadBytes: number): string {
   const verdict = (isMet: boolean) => (isMet ? "met" : "**missed**");
-  const targets = [{ name: FIRST_PUT, maxRatio: MAX_FIRST_PUT_RATIO }, ...WORKLOADS];
-  const rows = targets.map(({ name, maxRatio }) => {
-    const median = (store: StoreName) => summarize(samples, store, name, "elapsed").median;
-    const ratio = median("castaway") / median("sqlite-wasm");
-    const title = `${name}: elapsed time relative to sqlite-wasm`;
-    return [title, String(maxRatio), ratio.toFixed(2), verdict(ratio <= maxRatio)];
+  const rows = [FIRST_PUT, ...WORKLOADS].map(({ name, maxRatio }) => {
+    const theirs = samples.get(name, "sqlite-wasm", "elapsed");
+    const ratios = samples.get(name, "castaway", "elapsed").map((ours, i) => ours / (theirs[i] ?? NaN));
+    const title = `${name}: elapsed time relative to sqlite-wasm in the same round`;
+    return [title, String(maxRatio), formatSpread(ratios, 2), verdict(median(ratios) <= maxRatio)];
   });
   const size = [
-    "node.wasm with brotli 11, bytes",
-    format(MAX_MODULE_BYTES),
-    format(moduleBytes),
-    verdict(moduleBytes <= MAX_MODULE_BYTES),
+    "module and JavaScript with brotli 11, bytes",
+    format(MAX_DOWNLOAD_BYTES),
+    format(downloadBytes),
+    verdict(downloadBytes <= MAX_DOWNLOAD_BYTES),
   ];
   return formatTable(["target", "at most", "measured", ""], [size, ...rows]);
 }
 
-/** Returns the size with brotli 11 of a module in the built project. */
-function compressedSize(project: Project, prefix: string): number {
+function formatStalls(samples: Samples): string {
+  const rows = STALL_STORES.map(stallRow).map((row) => [
+    row,
+    ...STALL_STEPS.map((step) => formatSpread(samples.get(row, step, "stall"))),
+  ]);
+  return formatTable(["longest stall of the page, ms", ...STALL_STEPS], rows);
+}
+
+/** Returns the size with brotli 11 of the built project's files whose names match. */
+function compressedSize(project: Project, pattern: RegExp): number {
   const assets = path.join(project.root, "dist/assets");
-  const name = readdirSync(assets).find((name) => name.startsWith(prefix) && name.endsWith(".wasm"));
-  return brotliCompressSync(readFileSync(path.join(assets, name ?? prefix))).length;
+  const names = readdirSync(assets).filter((name) => pattern.test(name));
+  return names.reduce(
+    (sum, name) => sum + brotliCompressSync(readFileSync(path.join(assets, name))).length,
+    0,
+  );
 }
 
 async function main(rounds: number): Promise<void> {
@@ -151,24 +221,27 @@ async function main(rounds: number): Promise<void> {
   const [site, browser] = [await project.preview(), await launch({ protocolTimeout: 24 * 3_600_000 })];
   try {
     const meter = new CpuMeter(await browser.target().createCDPSession());
-    const samples: Sample[] = [];
+    const samples = new Samples();
+    let numVisits = 0;
+    // Each name under localhost is a site of its own.
+    const newVisit = () => new Visit(browser, meter, `http://run-${numVisits++}.localhost:${site.port}`);
     for (let round = 0; round < rounds; round++) {
       console.error(`round ${round + 1} of ${rounds}`);
-      // The stores take turns at being first. Each name under localhost is a site of its own.
-      for (const [i] of STORES.entries()) {
-        const store = STORES[(round + i) % STORES.length] as StoreName;
-        samples.push(
-          ...(await measureStore(browser, meter, `http://run-${round}-${i}.localhost:${site.port}`, store)),
-        );
-      }
+      const first = round % STORES.length; // the stores take turns at being first
+      for (const store of [...STORES.slice(first), ...STORES.slice(0, first)])
+        await measureStore(newVisit(), store, samples);
+      for (const store of STALL_STORES) await measureStalls(newVisit(), store, samples);
     }
+
     console.log(
       `${await browser.version()}, ${SQLITE}; medians of ${rounds} rounds, with minimum and maximum.\n`,
     );
     console.log(formatMetric(samples, "CPU time", "cpu"));
     console.log(formatMetric(samples, "elapsed time", "elapsed"));
-    console.log(formatTargets(samples, compressedSize(project, "node-")));
-    console.log(`sqlite3.wasm has ${format(compressedSize(project, "sqlite3-"))} bytes with brotli 11.`);
+    console.log(formatStalls(samples));
+    console.log(formatTargets(samples, compressedSize(project, /^(node|castaway|browser|worker)-/)));
+    const sqliteBytes = compressedSize(project, /^(sqlite-.*\.js|sqlite3-.*\.wasm)$/);
+    console.log(`sqlite-wasm's module and JavaScript have ${format(sqliteBytes)} bytes with brotli 11.`);
   } finally {
     await Promise.all([browser.close(), site.close()]);
     project.remove();

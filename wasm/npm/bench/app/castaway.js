@@ -1,7 +1,7 @@
 import * as castaway from "castaway";
 
-export async function open() {
-  const db = await castaway.open("bench");
+export async function open(name) {
+  const db = await castaway.open(name);
   return {
     put: (key, value) => db.put(key, value),
     get: (key) => db.get(key),

@@ -1,7 +1,7 @@
 import { batching } from "./batch.js";
 
-export async function open() {
-  const request = indexedDB.open("bench");
+export async function open(name) {
+  const request = indexedDB.open(name);
   request.onupgradeneeded = () => request.result.createObjectStore("kv");
   await new Promise((resolve, reject) => Object.assign(request, { onsuccess: resolve, onerror: reject }));
   // A counter serves as the version, so that a put needs no read.

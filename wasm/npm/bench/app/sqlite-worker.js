@@ -1,5 +1,6 @@
 // SQLite as its documentation recommends for speed: the VFS opfs-sahpool, a WAL, and prepared statements.
 import initialize from "@sqlite.org/sqlite-wasm";
+import { CREATE_TABLE, STATEMENTS } from "./sql.js";
 
 async function main() {
   globalThis.sqlite3ApiConfig = { disable: { vfs: { kvvfs: true, opfs: true, "opfs-wl": true } } };
@@ -7,14 +8,8 @@ async function main() {
   const db = new pool.OpfsSAHPoolDb("/bench");
   db.exec("pragma locking_mode = exclusive; pragma synchronous = full");
   if (db.selectValue("pragma journal_mode = wal") !== "wal") throw new Error("SQLite has no WAL");
-  db.exec("create table kv (key text primary key, value text, version integer) without rowid");
-  const [begin, commit, put, get, swap] = [
-    "begin",
-    "commit",
-    "insert into kv values (?1, ?2, 1) on conflict do update set value = ?2, version = version + 1",
-    "select value, version from kv where key = ?",
-    "update kv set value = ?, version = version + 1 where key = ? and version = ?",
-  ].map((sql) => db.prepare(sql));
+  db.exec(CREATE_TABLE);
+  const [begin, commit, put, get, swap] = STATEMENTS.map((sql) => db.prepare(sql));
   const methods = {
     put: ({ key, value }) => void put.bind([key, value]).stepReset(),
     get({ key }) {
