@@ -131,7 +131,7 @@ func (f *Folder) makeDirsWith(path string, mode fs.FileMode) error {
 	case errors.Is(err, fs.ErrPermission) && !errors.Is(mkdirErr, fs.ErrPermission):
 		return err
 	case errors.Is(mkdirErr, fs.ErrExist):
-		return cmp.Or(f.checkLink(path), err)
+		return cmp.Or(f.checkLink(path), mkdirErr)
 	}
 	return mkdirErr
 }

@@ -110,3 +110,23 @@ test.for([4096, 1 << 20])("a nearly full disk refuses only puts if bsize is %d",
   expect((await db.delete({ prefix: "k/" })).deleted).toBeGreaterThan(10);
   await db.close();
 });
+
+// Windows lets nobody remove an open file.
+test
+  .skipIf(process.platform === "win32")
+  .for(
+    ["lock", "log/00000000000000000001/00000000000000000001"].flatMap((f) => [`remove ${f}`, `replace ${f}`]),
+  )("a store writes nothing after somebody has run: %s", async (command) => {
+  const dir = fs.mkdtempSync(path.join(root, "gone-"));
+  const db = await open(dir);
+  await db.put("k", "v");
+
+  const [action, name = ""] = command.split(" ");
+  const file = path.join(dir, name);
+  fs.renameSync(file, `${file}.old`);
+  if (action === "replace") fs.copyFileSync(`${file}.old`, file);
+  const write = vi.spyOn(fs, "writeSync");
+  await expect(db.put("k", "lost")).rejects.toThrow(`${file} was removed or replaced`);
+  expect(write).not.toHaveBeenCalled();
+  await db.close().catch(() => {}); // it might repeat the error
+});
