@@ -139,9 +139,9 @@ test.each(["", "lock"])("a store that has lost its lock does not harm the next o
 });
 
 test("a failed sync leaves the write unknown, stops the store, and unlocks the directory", () => {
-  const script = `const fs = process.getBuiltinModule("fs"), { fsync } = fs;
+  const script = `const fs = process.getBuiltinModule("fs"), { fdatasync } = fs;
     let fails = false;
-    fs.fsync = (fd, done) => (fails ? done({ code: "EIO" }) : fsync(fd, done));
+    fs.fdatasync = (fd, done) => (fails ? done({ code: "EIO" }) : fdatasync(fd, done));
     const db = await open("failing");
     await db.put("k", "1");
     fails = true;
@@ -155,11 +155,15 @@ test("a failed sync leaves the write unknown, stops the store, and unlocks the d
 });
 
 test("an open store waits for a free file descriptor, but not forever", () => {
-  const script = `const fs = require("fs"), timers = require("timers/promises"), taken = [];
+  const script = `const fs = require("fs"), timers = require("timers"), { setTimeout } = timers, taken = [];
     const takeAll = () => { try { for (;;) taken.push(fs.openSync("package.json")); } catch {} };
     // Each pause of the store frees one descriptor at first, and none later. Listing a directory takes two.
     let frees = true;
-    timers.setTimeout = async () => void (frees && fs.closeSync(taken.pop()));
+    timers.setTimeout = (callback, milliseconds) => {
+      if (milliseconds !== 20) return setTimeout(callback, milliseconds);
+      if (frees) fs.closeSync(taken.pop());
+      return setTimeout(callback);
+    };
     require("castaway").open("descriptors").then(async (db) => {
       takeAll();
       const before = taken.length;
