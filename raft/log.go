@@ -16,7 +16,8 @@ import (
 // The base is at or before the end of the snapshot, because some entries that the snapshot
 // includes are kept for followers that are slightly behind.
 type log struct {
-	// base is the position just before the first entry. It is never after the snapshot's last entry (invariant 11).
+	// base is the position just before the first entry. Except after Node.Discard, it is never after the
+	// snapshot's last entry (invariant 11).
 	base    Position
 	entries cow.Vector[Entry]
 	// last is the position of the last entry, or base if there is none.

@@ -92,6 +92,9 @@ func (n *Node) replayAppend(entries []Entry) error {
 
 // Base returns a checkpoint record of all persistent state: term, vote, snapshot metadata and later entries.
 func (n *Node) Base() Base {
+	if n.log.base.Index > n.snapshot.Last.Index {
+		panic("raft: a checkpoint would lack discarded entries")
+	}
 	return Base{
 		TermVote: TermVote{n.term, n.vote}, Lost: n.lost, Snapshot: n.snapshot,
 		Entries: n.log.between(n.snapshot.Last.Index, n.log.last.Index),

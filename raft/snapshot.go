@@ -26,6 +26,14 @@ func (n *Node) handleSnapshotTaken(in SnapshotTaken) {
 	n.compact(n.compactionIndex())
 }
 
+// Discard frees the memory of the entries up to i, which must have been applied, although no snapshot has them. They
+// stay in the WAL. It is only for a member that never has peers: until a snapshot reaches i, invariant 11 does not
+// hold, and Base panics. Like Step, it invalidates the previous Output.
+func (n *Node) Discard(i Index) {
+	n.compact(i)
+	n.releaseBuffers() // an idle member might not step again for a long time
+}
+
 // compactionIndex returns the last index to compact: normally the snapshot's index minus KeepEntries. More entries are
 // kept for a follower that is catching up from an older snapshot, so that it does not need a second one. They are also
 // kept for a lagging follower that has forwarded proposals, because a snapshot lacks their results.

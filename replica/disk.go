@@ -23,6 +23,10 @@ type diskState struct {
 	// base is the number of the newest checkpoint record (raft.Base) that is not yet synced, or 0 if there is none.
 	// Once it is synced, all earlier WAL records can be deleted.
 	base uint64
+	// split is the number of the record from splitLog until it is synced, and otherwise 0.
+	split uint64
+	// full is the last DiskSpace.Full.
+	full bool
 	// waiting holds outgoing messages, in order, until the WAL records that they depend on (Send.After) are synced.
 	waiting []raft.Send
 }
@@ -56,6 +60,20 @@ func (r *Replica) write(record raft.Record) {
 	}
 }
 
+// splitLog starts a new WAL segment, and returns the checkpoint for a snapshot of the current state.
+func (r *Replica) splitLog() *wal.Checkpoint {
+	var unapplied []raft.Entry
+	for i := r.applied.Index + 1; i <= r.node.Last().Index; i++ {
+		entry, _ := r.node.Entry(i)
+		unapplied = append(unapplied, entry)
+	}
+
+	first, checkpoint := r.disk.writer.Split(raft.Snapshot{Last: r.applied, Members: r.members}, unapplied)
+	r.out.Write = append(r.out.Write, first)
+	r.disk.split = first.Number
+	return checkpoint
+}
+
 // requestSync sets Effects.Sync if there are unsynced WAL records and no sync is in flight (group commit).
 func (r *Replica) requestSync() {
 	if d := &r.disk; d.syncing == 0 && d.writer.Number() > d.durable {
@@ -80,6 +98,10 @@ func (r *Replica) handleSynced(now time.Duration) {
 	if d.base != 0 && d.base <= d.durable {
 		r.out.Trim = d.base
 		d.base = 0
+	}
+	if d.split != 0 && d.split <= d.durable {
+		d.offset++ // Raft doesn't count that record
+		d.split = 0
 	}
 
 	r.stepRaft(now, raft.Written{Number: d.durable - d.offset})

@@ -3,7 +3,7 @@
 // ready to run, see [github.com/castaway-kv/castaway/server/embed]. The example runs a cluster of one.
 //
 // A [Replica] does no I/O. The driver, which is the program around it, passes in requests and messages, and executes
-// the [Effects] that [Replica.Step] returns. The simulator and the server drive the same code.
+// the [Effects] that [Replica.Step] returns. The simulator is such a driver.
 //
 //	request ─► propose ─► raft ─► log records ─► disk
 //	                       │  ◄──── Synced ◄──────┘

@@ -54,6 +54,10 @@ type Transfer struct{ To raft.ID }
 // Synced is the input that reports a completed WAL sync (Effects.Sync). All records written before it are durable.
 type Synced struct{}
 
+// DiskSpace reports whether the disk is too full for the log to grow. While it is, the member proposes nothing by
+// itself, so leases don't expire.
+type DiskSpace struct{ Full bool }
+
 // SnapshotSaved reports that the file of a SnapshotJob is durable, with the size and checksum that Encode returned.
 type SnapshotSaved struct {
 	Index          raft.Index
@@ -122,6 +126,7 @@ func (Request) isInput()            {}
 func (Reconfigure) isInput()        {}
 func (Transfer) isInput()           {}
 func (Synced) isInput()             {}
+func (DiskSpace) isInput()          {}
 func (SnapshotSaved) isInput()      {}
 func (SnapshotAborted) isInput()    {}
 func (SnapshotReceived) isInput()   {}
@@ -189,6 +194,9 @@ type SnapshotJob struct {
 	Last raft.Position
 	// State is a clone of the state machine, so that the member can apply entries while the snapshot is written.
 	State *machine.Machine
+	// Checkpoint is set only with Config.Standalone. The caller must then insert it into the WAL itself, as
+	// wal.Writer.Split describes, and may delete the earlier records and snapshots before it passes SnapshotSaved.
+	Checkpoint *wal.Checkpoint
 }
 
 // Reply is the outcome of a Request: a Response or an error. An error is definite: the request has

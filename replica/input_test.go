@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 	"reflect"
+	"strings"
 	"testing"
 	"testing/iotest"
 	"time"
@@ -13,6 +14,7 @@ import (
 	"github.com/castaway-kv/castaway/kv/watch"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/replica"
+	"github.com/castaway-kv/castaway/replica/wal"
 )
 
 // These tests cover the settings and inputs that only the server uses, and that simulations therefore never reach.
@@ -88,12 +90,92 @@ func TestLeaseIDs(t *testing.T) {
 	}
 }
 
+func TestLeasesOutliveAFullDisk(t *testing.T) {
+	s := newSingle(t, func(*replica.Config) {})
+	id := s.grant(0)
+	s.do(replica.DiskSpace{Full: true})
+	s.now += time.Minute
+	if e := s.Step(s.now, replica.Wake{}); len(e.Write) > 0 || e.Wake <= s.now {
+		t.Errorf("with a full disk, the effects are %+v", e)
+	}
+	s.do(replica.DiskSpace{})
+	if s.Machine().Leases().Granted(id) {
+		t.Error("the lease does not expire once there is room")
+	}
+}
+
+// With Standalone, a keep-alive overtakes committed entries that are not applied yet. Other reads never do.
+func TestStandalone(t *testing.T) {
+	for _, atOnce := range []bool{false, true} {
+		s := newSingle(t, func(c *replica.Config) {
+			c.Standalone = atOnce
+			c.Machine.Budget = 1
+		})
+		id := s.grant(0)
+		for range 5 {
+			s.Step(0, replica.Request{Ticket: 2, Request: put("x", "1")})
+		}
+
+		s.do(replica.Synced{})
+		if replies := s.do(replica.Request{Ticket: 3, Request: getX()}); len(replies) > 0 {
+			t.Errorf("Standalone %t: a read gets %+v", atOnce, replies)
+		}
+
+		replies := s.do(replica.Request{Ticket: 4, Request: kv.LeaseKeepAliveRequest{ID: id}})
+		if (len(replies) == 1) != atOnce || len(replies) > 1 {
+			t.Errorf("Standalone %t: a keep-alive gets %+v", atOnce, replies)
+		}
+	}
+}
+
+// A standalone member keeps no large applied entry, not even during a snapshot, and writes nothing when that ends.
+func TestStandaloneDiscardsEntries(t *testing.T) {
+	large := strings.Repeat("v", 20_000)
+	s := newSingle(t, func(c *replica.Config) { c.Standalone = true })
+	s.do(replica.Request{Ticket: 1, Request: put("x", large)})
+	job := s.Step(0, replica.TakeSnapshot{}).Save
+	s.Step(0, replica.Synced{})
+	s.do(replica.Request{Ticket: 2, Request: put("x", large)})
+	if first := s.Node().First(); first != s.Applied()+1 || s.Applied() != job.Last.Index+1 {
+		t.Errorf("the log begins at %d, and %d is applied after a snapshot at %v", first, s.Applied(), job.Last)
+	}
+
+	if written := s.Step(0, replica.SnapshotSaved{Index: job.Last.Index, Size: 1}).Write; len(written) > 0 {
+		t.Errorf("the end of the snapshot writes %d records", len(written))
+	}
+}
+
+// Raft doesn't count the record that splits the log. Even so, a put is acknowledged by the sync that covers it.
+func TestSplitKeepsSyncsApart(t *testing.T) {
+	s := newSingle(t, func(c *replica.Config) { c.Standalone = true })
+	sync := func(want uint64) {
+		t.Helper()
+		if replies := s.Step(0, replica.Synced{}).Replies; len(replies) != 1 || replies[0].Ticket != want {
+			t.Fatalf("the replies are %+v, want one for ticket %d", replies, want)
+		}
+	}
+
+	s.Step(0, replica.Request{Ticket: 1, Request: put("x", "")})
+	job := s.Step(0, replica.TakeSnapshot{}).Save
+	s.Step(0, replica.Request{Ticket: 2, Request: put("x", "")})
+	sync(1)
+	s.Step(0, replica.Request{Ticket: 3, Request: put("x", "")})
+	sync(2)
+	sync(3)
+
+	log, err := wal.Recover([][]byte{job.Checkpoint.Encode(1, 1).Data}, wal.StandardRules())
+	if err != nil || len(log.Base.Entries) != 1 {
+		t.Errorf("the checkpoint is %+v, %v; want it to hold the put that wasn't applied yet", log, err)
+	}
+}
+
 // Every input also runs the timers that have expired, so a busy driver need not pass Wake in between.
 func TestEveryInputRunsTimers(t *testing.T) {
 	for _, in := range []replica.Input{
 		replica.Request{Ticket: 2, Request: kv.LeaseKeepAliveRequest{ID: 1}},
 		replica.Request{Ticket: 2, Request: kv.RangeRequest{Span: kv.Span{Key: "x"}, Serializable: true}},
 		replica.Request{Ticket: 2, Request: kv.PutRequest{}},
+		replica.DiskSpace{},
 		replica.SnapshotAborted{},
 		replica.SnapshotUnreadable{},
 		replica.TakeSnapshot{},
@@ -104,7 +186,7 @@ func TestEveryInputRunsTimers(t *testing.T) {
 		replica.WatchProgress{},
 		replica.WatchClose{},
 	} {
-		s := newSingle(t, func(*replica.Config) {})
+		s := newSingle(t, func(c *replica.Config) { c.Standalone = true })
 		s.grant(1)
 		const now = 9 * time.Second
 		if wake := s.Step(now, in).Wake; wake <= now {

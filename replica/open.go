@@ -19,7 +19,9 @@ var ErrWiped = errors.New("replica: the disk is empty, but this member has been 
 type DiskContents struct {
 	// Log holds the segments of the log, oldest first.
 	Log [][]byte
-	// Recovered replaces Log if the host has recovered the log itself.
+	// Scanned replaces Log if the host has passed the segments to wal.Scan itself.
+	Scanned []wal.Segment
+	// Recovered replaces both if the host has recovered the log itself.
 	Recovered *wal.Recovery
 	// Snapshot opens the file of a snapshot. It may be nil if there are no snapshots.
 	Snapshot func(raft.Snapshot) (io.Reader, error)
@@ -28,6 +30,9 @@ type DiskContents struct {
 func (c DiskContents) recoverLog(rules wal.Rules) (*wal.Recovery, error) {
 	if c.Recovered != nil {
 		return new(*c.Recovered), nil
+	}
+	if c.Scanned != nil {
+		return wal.RecoverScanned(c.Scanned, rules)
 	}
 	return wal.Recover(c.Log, rules)
 }
@@ -76,6 +81,9 @@ func Open(config Config, contents DiskContents) (*Replica, OpenReport, error) {
 	}
 	if !config.Rules.MayStart(log.Base == nil, !config.FirstStart) {
 		return nil, OpenReport{}, ErrWiped
+	}
+	if log.Base == nil {
+		log.Writer = wal.NewWriter(config.LogSeed)
 	}
 
 	r := &Replica{

@@ -89,6 +89,8 @@ func (r *Replica) completeRead(now time.Duration, q *pendingRead) bool {
 func (r *Replica) serveLocally(now time.Duration, in Request) bool {
 	response, err := r.execute(now, in)
 	switch {
+	case errors.Is(err, lease.ErrExpired) && r.disk.full:
+		err = kv.ErrNoSpace // the revocation won't be proposed until someone frees space
 	case errors.Is(err, lease.ErrExpired):
 		return false
 	case errors.Is(err, kv.ErrNotLeader):

@@ -27,6 +27,8 @@ type Replica struct {
 	// unapplied holds the committed entries after applied that exceeded the budget of their step. Clones share the
 	// entries, so they are never modified.
 	unapplied []raft.Entry
+	// discardableBytes is the size of the entry data that has been applied since maybeDiscard last freed the log.
+	discardableBytes int64
 	// entryBuffer is reused by encodeEntry.
 	entryBuffer []byte
 	// budget is the work that the current step may still do.
@@ -51,6 +53,8 @@ type Replica struct {
 	sequence uint64
 	// saving is set while a snapshot is being written to disk.
 	saving bool
+	// standaloneSnapshot is the index of a standalone member's last snapshot, which Raft isn't told about.
+	standaloneSnapshot raft.Index
 	// snapshotRequested is set if a snapshot is needed now, without waiting for Config.SnapshotEvery entries.
 	snapshotRequested bool
 	// receivedState is the state from a snapshot that is about to be installed.
@@ -79,9 +83,10 @@ func (r *Replica) Step(now time.Duration, in Input) *Effects {
 		r.stepRaft(now, raft.Transfer(in))
 	case Synced:
 		r.handleSynced(now)
+	case DiskSpace:
+		r.disk.full = in.Full
 	case SnapshotSaved:
-		r.saving = false
-		r.stepRaft(now, raft.SnapshotTaken(in))
+		r.handleSnapshotSaved(now, in)
 	case SnapshotAborted:
 		r.saving = false
 	case SnapshotUnreadable:
@@ -150,14 +155,27 @@ func (r *Replica) finishStep(now time.Duration) {
 	r.checkCorruption(now)
 	r.deliverWatchResponses()
 	r.maybeSnapshot()
+	r.maybeDiscard()
 
-	r.out.Wake = min(r.out.Wake, r.machine.Wake(), r.leaderlessDeadline())
+	r.out.Wake = min(r.out.Wake, r.proposalDeadline(), r.leaderlessDeadline())
 	if r.machine.Busy() || len(r.unapplied) > 0 {
 		r.out.Wake = now
 	}
 
 	// This comes last, so that the sync covers all writes of the step.
 	r.requestSync()
+}
+
+// minDiscardBytes is how much entry data a standalone member applies before discarding it. Discarding small entries one
+// at a time would add two allocations to every write.
+const minDiscardBytes = 16 << 10
+
+// maybeDiscard frees the applied entries of a standalone member, which has no peers that could need them.
+func (r *Replica) maybeDiscard() {
+	if r.config.Standalone && r.discardableBytes >= minDiscardBytes {
+		r.raftNode.Discard(r.applied.Index)
+		r.discardableBytes = 0
+	}
 }
 
 // stepRaft passes raftInput to the Raft node and applies newly committed entries. It adds the resulting WAL writes and

@@ -56,12 +56,15 @@ type proposal struct {
 // handleRequest processes a client's operation.
 func (r *Replica) handleRequest(now time.Duration, in Request) {
 	read, _ := in.Request.(kv.RangeRequest)
+	_, isKeepAlive := in.Request.(kv.LeaseKeepAliveRequest)
 
 	switch err := r.config.Machine.Limits.Validate(in.Request); {
 	case err != nil:
 		r.refuse(in.Ticket, err)
 	case read.Serializable:
 		r.serveLocally(now, in)
+	case isKeepAlive && r.config.Standalone && r.serveLocally(now, in):
+	// The lease is renewed without Raft.
 	case r.isLearner():
 		r.refuse(in.Ticket, kv.ErrNotSupportedForLearner)
 	case r.config.Raft.Options.Forward && !r.knowsLeader():
@@ -113,6 +116,9 @@ func (r *Replica) assignLeaseID(x kv.LeaseGrantRequest) kv.LeaseGrantRequest {
 	for x.ID == 0 {
 		// A lease ID is positive: 15 bits of member, 16 of incarnation, and 32 of the number of this request.
 		x.ID = kv.LeaseID(uint64(r.id)&0x7fff<<48 | uint64(uint16(r.incarnation))<<32 | uint64(uint32(r.sequence+1)))
+		if r.config.NewLeaseID != nil {
+			x.ID = r.config.NewLeaseID()
+		}
 		if r.machine.Leases().Granted(x.ID) { // a client chose the same ID, or a restored backup contains it
 			x.ID = 0
 			r.sequence++
@@ -121,10 +127,18 @@ func (r *Replica) assignLeaseID(x kv.LeaseGrantRequest) kv.LeaseGrantRequest {
 	return x
 }
 
+// proposalDeadline returns when proposeDue next has something to propose.
+func (r *Replica) proposalDeadline() time.Duration {
+	if r.disk.full {
+		return raft.Never
+	}
+	return r.machine.Wake()
+}
+
 // proposeDue proposes the revocation of expired leases, and alarms. These proposals are valid only in the leader's
 // own term and are never forwarded.
 func (r *Replica) proposeDue(now time.Duration) {
-	if r.primaryTerm == 0 || r.machine.Wake() > now {
+	if r.primaryTerm == 0 || r.proposalDeadline() > now {
 		return
 	}
 
@@ -191,7 +205,11 @@ func (r *Replica) commit(now time.Duration, entries []raft.Entry) {
 
 // applyQueued applies entries that earlier steps have left.
 func (r *Replica) applyQueued(now time.Duration) {
-	r.unapplied = r.applyWithinBudget(now, r.unapplied)
+	queued := r.unapplied
+	r.unapplied = r.applyWithinBudget(now, queued)
+	if r.config.Standalone { // after a start, this array has the whole log
+		clear(queued[:len(queued)-len(r.unapplied)])
+	}
 }
 
 // applyWithinBudget applies entries until the step's budget is used up, and returns the rest.
@@ -206,8 +224,8 @@ func (r *Replica) applyWithinBudget(now time.Duration, entries []raft.Entry) (re
 	return nil
 }
 
-// Execute authorizes a request and applies it, as a member does with an entry or a read. The response and the budget are
-// as in [machine.Machine.ApplyWithin].
+// Execute authorizes a request and applies it, as a member does with an entry or a read. The response and the budget
+// are as in [machine.Machine.ApplyWithin].
 func Execute(
 	m *machine.Machine, now time.Duration, caller auth.Caller, request kv.Request, budget *mvcc.Budget,
 ) (kv.Response, error) {
@@ -232,6 +250,7 @@ func (r *Replica) apply(now time.Duration, e *raft.Entry) {
 		r.promoteIfLeader(now)
 	}
 	r.applied = e.Position()
+	r.discardableBytes += int64(len(e.Data))
 
 	a := AppliedEntry{Position: e.Position()}
 	switch e.Kind {

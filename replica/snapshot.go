@@ -83,16 +83,29 @@ func WithData(m *raft.InstallSnapshot, data string) *raft.InstallSnapshot {
 
 // maybeSnapshot requests a snapshot if enough entries were applied since the previous one.
 func (r *Replica) maybeSnapshot() {
-	since := r.applied.Index - r.node.Snapshot().Last.Index
+	since := r.applied.Index - max(r.node.Snapshot().Last.Index, r.standaloneSnapshot)
 	due := r.config.SnapshotEvery > 0 && since >= raft.Index(r.config.SnapshotEvery)
 	wanted := due || r.snapshotRequested
-	if r.saving || !wanted {
+	if r.saving || r.disk.split != 0 || !wanted {
 		return
 	}
 
 	r.saving = true
 	r.snapshotRequested = false
 	r.out.Save = &SnapshotJob{Last: r.applied, State: r.machine.CloneState()}
+	if r.config.Standalone {
+		r.out.Save.Checkpoint = r.splitLog()
+	}
+}
+
+// handleSnapshotSaved lets Raft write the snapshot's checkpoint, unless the driver has already inserted it.
+func (r *Replica) handleSnapshotSaved(now time.Duration, in SnapshotSaved) {
+	r.saving = false
+	if r.config.Standalone {
+		r.standaloneSnapshot = in.Index
+	} else {
+		r.stepRaft(now, raft.SnapshotTaken(in))
+	}
 }
 
 // handleSnapshotReceived loads a snapshot file from the leader, and tells Raft whether it is intact.

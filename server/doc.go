@@ -24,17 +24,17 @@
 //
 // # Design
 //
-// A Node is a one-member cluster. It runs the same replica as the simulator, but with real files and a real clock.
+// A Node is a state machine without I/O, which the npm package runs too, with goroutines around it:
 //
-//	clients, timer ─► mutex ─► one step of the replica ─► responses, watch responses
+//	clients, timer ─► mutex ─► one input of the core ─► responses, watch responses
 //	                             │  ▲
-//	                     records │  │ Synced
+//	                        jobs │  │ results
 //	                             ▼  │
-//	                   one goroutine appends and syncs
+//	           one goroutine for the log, and one for snapshots
 //
-// Callers take turns stepping the replica under a mutex. To keep the turns short, a step does a bounded amount of work
-// and no I/O. Long reads finish on the caller's goroutine after it has released the mutex, while background goroutines
-// write snapshots and delete files. When the replica has too many requests in progress, new ones wait outside it.
+// Callers take turns under a mutex. To keep the turns short, an input does a bounded amount of work. Long reads finish
+// on the caller's goroutine after it has released the mutex. When the log has too many writes in progress, new ones wait
+// outside it.
 //
 // All writes that arrive during a sync share the next one (group commit). The node stops as soon as the log reports an
 // error, since the state of the disk is then unknown. On restart, it recovers from the data on disk.
