@@ -99,12 +99,13 @@ test("a write that waits for the reserve keeps its bytes, although the module re
 test.for(["time", "writes"])("a new store gets its reserve after its start, with %s", async (cause) => {
   vi.useFakeTimers();
   onTestFinished(() => void vi.useRealTimers());
-  const root = new FakeDirectory({ free: 11 * MIB });
+  const root = new FakeDirectory({ free: 30 * MIB });
   const files = await open(root);
   await files.open(log, "/log", "create");
   files.endStart();
   expect([files.write(log, new Uint8Array(100), 0), files.free()]).toEqual([undefined, Infinity]);
-  expect(root.entries.has("reserve-0")).toBe(false);
+  expect(root.quota.free).toBeGreaterThan(16 * MIB);
+  root.quota.free = 9.5 * MIB;
 
   if (cause === "time") await vi.runAllTimersAsync();
   else await files.write(log, new Uint8Array(100_000), 0);

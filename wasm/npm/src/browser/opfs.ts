@@ -363,7 +363,9 @@ async function readTree(handle: FileSystemDirectoryHandle): Promise<Directory> {
 export async function openFiles(root: FileSystemDirectoryHandle, lock: AccessHandle, hooks: Hooks) {
   const tree = await readTree(root);
   const reserve = new Reserve(root, lock);
-  if (tree.entries.has(DATA)) await reserve.refill(); // the start might need it
+  // The start of an existing store might need the reserve.
+  if (tree.entries.has(DATA)) await reserve.refill();
+  else reserve.postpone();
   return new OriginFiles(tree, reserve, hooks);
 }
 

@@ -53,7 +53,7 @@ export class Reserve {
   /** Changes run one after another, so that a refill can't take the space that was released for a write. */
   #lastChange: Promise<unknown> = Promise.resolve();
   #nextRefill = 0;
-  /** The first call of `refill`, and whether it has ended. */
+  /** The first call of `refill`, and whether the blocks have been counted. */
   #firstFill: Promise<unknown> | undefined;
   #isMeasured = false;
   #bytesWritten = 0;
@@ -64,7 +64,18 @@ export class Reserve {
     this.#spare = spare;
   }
 
-  /** Fills the reserve of a new store in a moment. */
+  /** Lets a new store start before its reserve is filled, unless the quota has no room for all of it. */
+  postpone(): void {
+    void this.#change(async () => {
+      const file = await this.#openBlock("reserve-0");
+      const hasRoom = file !== undefined && resize(file, MAX_BLOCKS * BLOCK_BYTES);
+      if (file) resize(file, 0);
+      file?.close();
+      if (!hasRoom) await this.#addBlocks();
+    });
+  }
+
+  /** Fills a postponed reserve in a moment. */
   fillSoon(): void {
     setTimeout(() => this.#firstFill ?? this.refill(), FIRST_FILL_MS);
   }
@@ -114,9 +125,9 @@ export class Reserve {
           const [name] = this.#blocks;
           if (!mayLackSpace(error) || name === undefined) throw error;
           this.#blocks.delete(name);
-          empty(this.#spare);
+          resize(this.#spare, 0);
           const block = await this.#openBlock(name);
-          if (block) empty(block);
+          if (block) resize(block, 0);
           block?.close();
         }
       }
@@ -180,14 +191,16 @@ function fill(file: AccessHandle, size: number): boolean {
   } catch {
     // There's no room, which Firefox reports as a short write instead.
   }
-  empty(file);
+  resize(file, 0);
   return false;
 }
 
-function empty(file: AccessHandle): void {
+/** Reports whether it could change the size of a file. Space that stays in use will be discovered by the next write. */
+function resize(file: AccessHandle, size: number): boolean {
   try {
-    file.truncate(0);
+    file.truncate(size);
+    return true;
   } catch {
-    // The space stays in use, which the next write will discover.
+    return false;
   }
 }
