@@ -28,6 +28,9 @@ interface PendingCall extends Call {
 /** How long the node keeps a hold that isn't renewed, as `longHold` in server/core/holds.go. */
 const HOLD_MS = 5 * 60_000;
 
+/** How long the node keeps the revision of a read that might be part of a loop, as `shortHold` there. */
+const SHORT_HOLD_MS = 5000;
+
 /** Matches replies with calls, and decides what becomes of a call whose reply is lost. */
 export class Client {
   #connection!: Connection;
@@ -36,6 +39,8 @@ export class Client {
   readonly #watches = new Map<number, Subscriber>();
   /** The holds to restore on the next node, by the ID of their reader. */
   readonly #holds = new Map<number, { revision: () => number | undefined; expires: number }>();
+  /** The oldest revision that `noteRead` has recently been given. */
+  #recentRead = { revision: 0, expires: 0 };
   readonly #end = new AbortController();
   /** Aborted once the client is closed or has failed, with the error for new calls. */
   readonly ended = this.#end.signal;
@@ -102,6 +107,13 @@ export class Client {
     this.call(encode.release(reader)).catch(() => {}); // the hold also expires by itself
   }
 
+  /** Notes a read after which the node holds its revision unasked. The next node wouldn't know about that hold. */
+  noteRead(revision: number): void {
+    const now = realEnvironment.Date.now();
+    if (revision <= this.#recentRead.revision || this.#recentRead.expires <= now)
+      this.#recentRead = { revision, expires: now + SHORT_HOLD_MS };
+  }
+
   /** Refuses new calls, waits for the pending ones, ends all watches, and closes the connection. A failure rejects it. */
   close(): Promise<void> {
     this.#end.abort(new UnavailableError("the store is closed"));
@@ -164,12 +176,24 @@ export class Client {
     for (const [reader, { revision }] of this.#holds) {
       this.#connection.send(this.#newId(), encode.hold(reader, revision()).bytes);
     }
+    if (this.#recentRead.expires > realEnvironment.Date.now()) {
+      const reader = newReaderId();
+      this.#connection.send(this.#newId(), encode.hold(reader, this.#recentRead.revision).bytes);
+      realEnvironment.setTimeout(() => this.release(reader), SHORT_HOLD_MS);
+    }
     for (const [id, subscriber] of this.#watches) this.#connection.send(id, subscriber.call());
     for (const [id, call] of this.#calls) {
       if (call.isRepeatable || !cause) this.#connection.send(id, call.bytes);
       else this.#abandon(id, cause);
     }
   }
+}
+
+/** Returns a random ID, because the readers in all tabs share one node. */
+export function newReaderId(): number {
+  const bytes = new Uint8Array(4);
+  realEnvironment.crypto.getRandomValues(bytes);
+  return new DataView(bytes.buffer).getUint32(0);
 }
 
 /** The signals of jsdom 20, which Jest 29 uses, lack this method. */

@@ -133,6 +133,13 @@ export class Reader<T extends Data> {
     });
   }
 
+  /** Reads the first key of a range. */
+  firstOfRange(): KeyValue<T> | undefined {
+    this.integer(); // the count
+    this.flag();
+    return this.integer() > 0 ? this.keyValue() : undefined;
+  }
+
   /** Like `result`, for a range that might be too long to read without a turn of the event loop. */
   async longRange(): Promise<ListResult<T>> {
     const [count, more] = [this.integer(), this.flag()];

@@ -1,6 +1,6 @@
 /// <reference lib="esnext.disposable" preserve="true" />
 import { bindDispose, bindMethods } from "./bind.ts";
-import { Client } from "./client.ts";
+import { Client, newReaderId } from "./client.ts";
 import type { Connect } from "./connection.ts";
 import { asBytes, asString, type Decoding, decodeError, decodeKeyValue, Reader } from "./decode.ts";
 import {
@@ -14,7 +14,6 @@ import {
   toBytes,
   toSpan,
 } from "./encode.ts";
-import { realEnvironment } from "./environment.ts";
 import { Lease } from "./lease.ts";
 import { takeTurn, withTurnTimeout } from "./turns.ts";
 import type {
@@ -37,6 +36,8 @@ import type {
 } from "./types.ts";
 import { Watch } from "./watch.ts";
 
+const GET_FIELDS = ["revision", "signal"];
+const PUT_FIELDS = ["lease", "signal"];
 const LIST_FIELDS = [...LIST_OPTIONS, "signal"];
 const ITERATE_FIELDS = ["revision", "keysOnly", "signal"];
 
@@ -101,7 +102,9 @@ export class Store<T extends Data = string> {
   /** Returns a key and its value, or undefined if the key doesn't exist. */
   async get(key: Data, options: GetOptions & CallOptions = {}): Promise<KeyValue<T> | undefined> {
     const call = encode.get(key, options);
-    return ((await this.#send(call, options, ["revision", "signal"])).result() as ListResult<T>).kvs[0];
+    const reply = await this.#call(call, options, GET_FIELDS);
+    if (options.revision) this.#client.noteRead(options.revision);
+    return this.#read(call, reply).firstOfRange();
   }
 
   /** Returns the keys and values in a range, all from the same revision. By default, it returns every key. */
@@ -110,7 +113,10 @@ export class Store<T extends Data = string> {
     options: ListOptions & CallOptions = {},
   ): Promise<ListResult<T>> {
     const call = encode.range(toRange("list", keys), options);
-    return (await this.#send(call, options, LIST_FIELDS)).longRange();
+    const { revision } = options;
+    const reader = await this.#send(call, options, LIST_FIELDS);
+    if (revision || options.limit) this.#client.noteRead(revision ?? reader.revision);
+    return reader.longRange();
   }
 
   /**
@@ -175,7 +181,7 @@ export class Store<T extends Data = string> {
   /** Creates a key or replaces its value. The request can be up to 1.5 MiB. */
   async put(key: Data, value: Data, options: PutOptions & CallOptions = {}): Promise<PutResult> {
     const call = encode.put(key, value, options.lease);
-    return (await this.#send(call, options, ["lease", "signal"])).result() as PutResult;
+    return this.#read(call, await this.#call(call, options, PUT_FIELDS)).result() as PutResult;
   }
 
   /** Deletes a key, or every key in a range, in a single revision. */
@@ -311,27 +317,33 @@ export class Store<T extends Data = string> {
     return new Lease(String(id), (call, options) => this.#send(call, options), this.#client.ended);
   }
 
-  /** Sends a call whose options may have the given fields, and returns its reply unless that is an error. */
+  /** Combines `#call` and `#read`. `get` and `put` don't use it, which saves them a promise. */
   async #send<Value extends Data = T>(
     call: Call,
     options: CallOptions,
     fields = ["signal"],
-    decode = this.#decode as Decoding<Data> as Decoding<Value>,
+    decode?: Decoding<Value>,
   ): Promise<Reader<Value>> {
+    return this.#read(call, await this.#call(call, options, fields), decode);
+  }
+
+  /** Sends a call whose options may have the given fields. */
+  #call(call: Call, options: CallOptions, fields: string[]): Promise<Uint8Array> {
     checkFields("options", options, fields);
-    const reply = await this.#client.call(call, options.signal);
+    return this.#client.call(call, options.signal);
+  }
+
+  /** Returns a reader for the reply to a call, unless that is an error. */
+  #read<Value extends Data = T>(
+    call: Call,
+    reply: Uint8Array,
+    decode = this.#decode as Decoding<Data> as Decoding<Value>,
+  ): Reader<Value> {
     const error = decodeError(reply);
     if (error) throw error;
     if (!call.isRepeatable) this.#persistence?.afterWrite?.();
     return new Reader(reply, decode);
   }
-}
-
-/** Returns a random ID, because the readers in all tabs share one node. */
-function newReaderId(): number {
-  const bytes = new Uint8Array(4);
-  realEnvironment.crypto.getRandomValues(bytes);
-  return new DataView(bytes.buffer).getUint32(0);
 }
 
 function toRange(method: string, keys: Keys): Span {

@@ -26,9 +26,6 @@ const FAREWELL_MS = 1000;
 /** The reader ID of the owner's own hold. Those of `iterate` have 32 bits. */
 const OWNER_READER = 2 ** 32;
 
-/** Stands for the readers that `holdHistory` waits for. No client has this ID. */
-const UNKNOWN_READERS = "";
-
 /** Serves the clients of all tabs on one connection to the node. */
 export class Owner {
   readonly #router: Router;
@@ -53,12 +50,6 @@ export class Owner {
   stopAwaiting(client: string): void {
     if (this.#awaited.delete(client) && this.#awaited.size === 0)
       this.#sendOwnCall(encode.release(OWNER_READER));
-  }
-
-  /** Goes on holding all history for a while, even if all clients resume. */
-  holdHistory(milliseconds: number): void {
-    this.#awaited.add(UNKNOWN_READERS);
-    setTimeout(() => this.stopAwaiting(UNKNOWN_READERS), milliseconds);
   }
 
   /** Whether calls are likely to arrive while the node is working on others. */

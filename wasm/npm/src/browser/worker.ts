@@ -43,12 +43,6 @@ let serving: { client: string; owner: Owner; node: Connection } | undefined;
 
 type Files = Awaited<ReturnType<typeof openFileSystem>>;
 
-/**
- * A loop over `list` has a hold that only its node knows about. After a handover, all history is held for this long, so
- * that the loop's next read can renew it.
- */
-const HANDOVER_HOLD_MS = 5000;
-
 const post = (message: FromWorker) => postMessage(message);
 
 addEventListener("message", ({ data }: MessageEvent<ToWorker>) => {
@@ -100,9 +94,7 @@ async function start(directoryName: string): Promise<void> {
     void joined.promise.then(() => post({ type: "shared" }));
   }
 
-  const owner = await serve(await handedOver.promise, files, names.channel, restart);
-  if (isForPage) owner.holdHistory(HANDOVER_HOLD_MS);
-  started.resolve(owner);
+  started.resolve(await serve(await handedOver.promise, files, names.channel, restart));
 }
 
 /** Runs the node, and welcomes the owner's own client. */

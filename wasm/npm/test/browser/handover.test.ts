@@ -117,6 +117,23 @@ test("a store that grows moves to the worker, keeps the order of writes, and hol
   expect(await placeOfNode(page)).toBe("worker");
 });
 
+test("a loop over list keeps its revision while it makes the store outgrow the page", async () => {
+  const page = await tab("pages");
+  const keys = await page.evaluate(async () => {
+    for (const key of "abcdef") await db.put(key, "v");
+    const first = await db.list({ start: "a", end: "z" }, { limit: 1 });
+    const keys = first.kvs.map((kv) => kv.key);
+    for (let more = true; more; ) {
+      for (let i = 0; i < 6; i++) await db.put("z", new Uint8Array(1 << 20));
+      const next = await db.list({ start: `${keys.at(-1)}\0`, end: "z" }, { limit: 1, revision: first.revision });
+      keys.push(...next.kvs.map((kv) => kv.key));
+      more = next.more;
+    }
+    return keys.join("");
+  });
+  expect([keys, await placeOfNode(page)]).toEqual(["abcdef", "worker"]);
+});
+
 test("large files are opened in the worker, and a large snapshot is imported there", async () => {
   const page = await tab("reopened");
   await page.evaluate(async (bytes) => {
