@@ -27,7 +27,8 @@ func TestOrderOfWrites(t *testing.T) {
 		for i := range revisions {
 			h.submit(kv.PutRequest{Key: "k", Value: values[i%2]}, func(r kv.Response, _ error) { revisions[i] = r.At() })
 		}
-		if h.settle(); slices.IsSorted(revisions) != inOrder {
+		h.settle()
+		if slices.IsSorted(revisions) != inOrder {
 			t.Errorf("InOrder %t: the revisions are %v", inOrder, revisions)
 		}
 	}
@@ -86,7 +87,8 @@ func TestIdleNodeMeasuresBeforeAWrite(t *testing.T) {
 
 	var result error
 	r.submit(kv.PutRequest{Key: "k", Value: strings.Repeat("v", 1<<20)}, func(_ kv.Response, err error) { result = err })
-	if r.settle(); !errors.Is(result, kv.ErrNoSpace) || !r.IsOpen() {
+	r.settle()
+	if !errors.Is(result, kv.ErrNoSpace) || !r.IsOpen() {
 		t.Errorf("the put has returned %v, and the node %v", result, r.Err())
 	}
 }

@@ -143,7 +143,8 @@ func (r *trial) finish() {
 		r.read()
 		r.maintain((*Core).Reclaim)
 		r.put("a", 0)
-		if r.settle(); r.seen["a"] != r.lastPut {
+		r.settle()
+		if r.seen["a"] != r.lastPut {
 			r.t.Fatalf("the last put has failed; %v", r.Err())
 		}
 
@@ -229,7 +230,8 @@ func runScript(t testingT, config Config, number int, inject func(*trial)) (oper
 		run()
 		for i := range 6 {
 			r.put(keys[i%3], 700)
-			if r.put(keys[i%2], 0); i%2 == 1 {
+			r.put(keys[i%2], 0)
+			if i%2 == 1 {
 				run()
 			}
 		}

@@ -92,7 +92,8 @@ func (c *Core) revokeExpired() {
 	for request := range c.machine.DueProposals(c.clock.lease) {
 		c.appendToLog(c.ownCall(request, nil))
 		c.expiryIndex = c.log.last()
-		if budget.Spend(replica.EntryCost("")); budget <= 0 {
+		budget.Spend(replica.EntryCost(""))
+		if budget <= 0 {
 			break
 		}
 	}

@@ -48,7 +48,8 @@ func (c *Core) open(t *task) error {
 	c.saveHistory(t)
 
 	var err error
-	if storage := c.storage; found.isNew {
+	if found.isNew {
+		storage := c.storage
 		err = t.do(LogLane, func() error { return WriteSmallFiles(storage, found.Identity) })
 	} else {
 		err = c.removeLeftovers(t, replica.ReportLog(found.Log))

@@ -95,7 +95,8 @@ func Replay(path string, state *machine.Machine, entries []raft.Entry) error {
 		}
 		_, _ = replica.Execute(state, time.Duration(0), in.Caller, in.Request, &budget) // it failed originally too
 
-		if budget.Spend(replica.EntryCost(e.Data)); budget <= 0 {
+		budget.Spend(replica.EntryCost(e.Data))
+		if budget <= 0 {
 			state.Work() // this frees compacted history
 			budget = state.Budget()
 		}
