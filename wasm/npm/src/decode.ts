@@ -42,6 +42,17 @@ export const asString: Decoding<string> = (bytes) => {
   }
 };
 
+/** Up to this length, decoding ASCII by hand is faster than a browser's TextDecoder. */
+const MAX_SHORT_TEXT = 32;
+
+/** Returns the text from `start` to `end`, or undefined unless it is ASCII. */
+function asciiText(bytes: Uint8Array, start: number, end: number): string | undefined {
+  const codes = new Array<number>(end - start);
+  let allBits = 0;
+  for (let i = start; i < end; i++) allBits |= codes[i - start] = bytes[i] as number;
+  return allBits < 128 ? String.fromCharCode(...codes) : undefined;
+}
+
 /** Decodes a key and its value that were read as bytes. */
 export function decodeKeyValue<T extends Data>(kv: KeyValue<Uint8Array>, decode: Decoding<T>): KeyValue<T> {
   return { ...kv, key: decode(kv.key), value: decode(kv.value) };
@@ -91,8 +102,11 @@ export class Reader<T extends Data> {
 
   data(): T {
     const length = this.integer();
+    const start = this.#offset;
     this.#offset += length;
-    return this.#decode(this.#bytes.subarray(this.#offset - length, this.#offset));
+    const isShortText = length <= MAX_SHORT_TEXT && this.#decode === asString;
+    const text = isShortText ? asciiText(this.#bytes, start, this.#offset) : undefined;
+    return (text as T | undefined) ?? this.#decode(this.#bytes.subarray(start, this.#offset));
   }
 
   /** Returns the bytes that have not been read, without copying them. */

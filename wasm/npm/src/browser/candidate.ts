@@ -1,16 +1,15 @@
 import { DamagedError, NoSpaceError, UnavailableError } from "../errors.ts";
 import type { NodeOptions } from "../options.ts";
-import { BUNDLER_ADVICE, explainFailure, lacksSpace, NoStorageError, OUT_OF_SPACE } from "./errors.ts";
+import { explainFailure, lacksSpace, NoStorageError, OUT_OF_SPACE, type StartedWorker } from "./errors.ts";
 import { holdLock } from "./locks.ts";
 import { PageNode } from "./page-node.ts";
 import type { FromWorker, Join, ToClient, ToWorker } from "./protocol.ts";
 
-export interface CandidateSetup {
+/** The worker is loaded in advance, because it may no longer be available when the tab takes over. */
+export interface CandidateSetup extends StartedWorker {
   directory: string;
   options: NodeOptions;
   module: Promise<WebAssembly.Module>;
-  /** It is loaded in advance, because it may no longer be available when the tab takes over. */
-  worker: Worker;
 }
 
 export interface CandidateListener {
@@ -48,18 +47,13 @@ export class Candidate {
   #onStopped: (error: Error | undefined) => void;
 
   constructor({ options, ...setup }: CandidateSetup, listener: CandidateListener) {
-    const { worker, module } = setup;
+    const { worker, failure, module } = setup;
     this.#setup = { ...setup, options: { ...options, dir: "/data" } };
     this.#listener = listener;
     this.#onStopped = (error) => error && listener.fail(error);
     module.then((module) => this.postMessage({ type: "module", module })).catch(listener.fail);
     worker.onmessage = ({ data }: MessageEvent<FromWorker>) => this.#receive(data);
-    worker.onerror = ({ message }) => {
-      const reason =
-        message ??
-        `its script can't be loaded; check its URL and the Content Security Policy; ${BUNDLER_ADVICE}`;
-      this.#onStopped(new UnavailableError(`the store's worker has failed: ${reason}`));
-    };
+    void failure.then((error) => this.#ended.signal.aborted || this.#onStopped(error));
   }
 
   get isOwner(): boolean {
@@ -115,7 +109,6 @@ export class Candidate {
 
     const { worker } = this.#setup;
     worker.onmessage = null;
-    worker.onerror = null;
     worker.terminate();
     this.#ended.abort();
   }

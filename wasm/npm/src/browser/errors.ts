@@ -28,10 +28,18 @@ export function checkStorage(): void {
   }
 }
 
+export interface StartedWorker {
+  worker: Worker;
+  /** Resolves if the worker can't be loaded or throws, even if that happens before anybody listens. */
+  failure: Promise<Error>;
+}
+
 /** Calls `create`, and throws NoStorageError if that fails. Browsers let only a dedicated worker write files in place. */
-export function startWorker(create: () => Worker): Worker {
+export function startWorker(create: () => Worker): StartedWorker {
   try {
-    return create();
+    const worker = create();
+    const failure = new Promise<ErrorEvent>((resolve) => worker.addEventListener("error", resolve));
+    return { worker, failure: failure.then(workerError) };
   } catch (cause) {
     throw new NoStorageError(
       `the store's worker can't be started (${cause}): open the store in a page or a dedicated worker, ` +
@@ -39,6 +47,12 @@ export function startWorker(create: () => Worker): Worker {
       { cause },
     );
   }
+}
+
+function workerError({ message }: ErrorEvent): Error {
+  const reason =
+    message ?? `its script can't be loaded; check its URL and the Content Security Policy; ${BUNDLER_ADVICE}`;
+  return new UnavailableError(`the store's worker has failed: ${reason}`);
 }
 
 export function errorName(error: unknown): string {

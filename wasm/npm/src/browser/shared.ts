@@ -5,7 +5,7 @@ import { StoreError, UnavailableError } from "../errors.ts";
 import { readMessages } from "../framing.ts";
 import { formatOptions, type NodeOptions } from "../options.ts";
 import { Candidate } from "./candidate.ts";
-import { checkStorage, DestroyedError, errorName, startWorker, storageError } from "./errors.ts";
+import { checkStorage, DestroyedError, errorName, type StartedWorker, startWorker, storageError } from "./errors.ts";
 import { isMissing, storesDirectory, whenClosed } from "./handles.ts";
 import { holdLock } from "./locks.ts";
 import { findDirectory } from "./names.ts";
@@ -93,13 +93,14 @@ export class SharedConnection implements Connection {
   /** Resolves once an owner serves this tab, which may be the tab itself. */
   static async open(setup: SharedOptions, listener: Listener): Promise<SharedConnection> {
     checkStorage();
-    // The download takes longest, so it starts first. Its failure is reported below.
+    // The download, the worker, and the first use of OPFS are all slow. A failed download is reported below.
     const module = setup.module();
     module.catch(() => {});
+    const worker = startWorker(setup.worker);
     const directory = await findDirectory(setup.name, { create: true });
     const connection = new SharedConnection(setup, directory, module, listener);
     const welcomed = connection.#nextSession();
-    connection.#start().catch((error) => connection.#fail(error));
+    connection.#start(worker).catch((error) => connection.#fail(error));
     // Another tab may serve this one first, but a tab that could not take over must say so now.
     await Promise.all([welcomed, connection.#module]);
     connection.#ended.signal.throwIfAborted();
@@ -151,9 +152,9 @@ export class SharedConnection implements Connection {
     if (error) throw error;
   }
 
-  async #start(): Promise<void> {
+  async #start(worker: StartedWorker): Promise<void> {
     const { signal } = this.#ended;
-    this.#candidate = this.#newCandidate();
+    this.#candidate = this.#newCandidate(worker);
     await Promise.all([
       holdLock(clientName(this.#client), "exclusive", signal),
       holdLock(this.#names.openLock, "shared", signal, () => {
@@ -200,11 +201,10 @@ export class SharedConnection implements Connection {
     addEventListener("pageshow", restore, { signal, capture: true });
   }
 
-  #newCandidate(): Candidate {
+  #newCandidate(worker: StartedWorker): Candidate {
     const { directory } = this.#names;
-    const worker = startWorker(this.#setup.worker);
     return new Candidate(
-      { directory, options: this.#setup.options, module: this.#module, worker },
+      { directory, options: this.#setup.options, module: this.#module, ...worker },
       {
         elected: () => this.#endSession(),
         serveInPage: (node) => this.#beginSession(node),
@@ -224,7 +224,7 @@ export class SharedConnection implements Connection {
   #requeue(): void {
     if (this.#candidate || this.#ended.signal.aborted) return;
     try {
-      this.#candidate = this.#newCandidate();
+      this.#candidate = this.#newCandidate(startWorker(this.#setup.worker));
       this.#candidate.enqueue(this.#names.ownerLock);
     } catch (error) {
       this.#fail(error as Error);
