@@ -30,8 +30,8 @@ const MAX_DOWNLOAD_BYTES = 600_000;
 
 /** Stores near the limits for a node in the page, and of 20 MB. */
 const STALL_STORES = [
-  { keys: 4000, valueBytes: 100 },
-  { keys: 20_000, valueBytes: 100 },
+  { keys: 900, valueBytes: 100 },
+  { keys: 17_000, valueBytes: 100 },
   { keys: 10_000, valueBytes: 2000 },
   { keys: 150_000, valueBytes: 100 },
 ];

@@ -45,8 +45,8 @@ const LARGE_CALL_BYTES = 4096;
 const MIN_INPUT_BYTES = 64 << 10;
 const MAX_KEPT_INPUT_BYTES = 2 << 20;
 
-/** Enough for a small store. Pages that stay unused take no physical memory. */
-const MIN_HEAP_BYTES = 32 << 20;
+/** Enough for any store in the page, even during an export. Pages that stay unused take no physical memory. */
+const MIN_HEAP_BYTES = 64 << 20;
 const PAGE_BYTES = 64 << 10;
 
 /** Longer delays overflow a timer, which then fires at once. */
@@ -121,7 +121,7 @@ export class Engine implements Connection {
       this.#go = instance.exports as unknown as Exports;
       system.memory = this.#go.memory;
       // Go grows the memory in small steps, and V8 collects all its garbage after nearly every one.
-      const heapBytes = Math.min(MIN_HEAP_BYTES + 3 * (this.#setup.fileBytes ?? 0), 1 << 30);
+      const heapBytes = Math.min(Math.max(MIN_HEAP_BYTES, 3 * (this.#setup.fileBytes ?? 0)), 1 << 30);
       system.memory.grow(Math.ceil(heapBytes / PAGE_BYTES));
       if (this.#state === "running") this.#go._initialize();
     } catch (cause) {

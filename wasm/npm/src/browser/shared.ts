@@ -5,7 +5,14 @@ import { StoreError, UnavailableError } from "../errors.ts";
 import { readMessages } from "../framing.ts";
 import { formatOptions, type NodeOptions } from "../options.ts";
 import { Candidate } from "./candidate.ts";
-import { checkStorage, DestroyedError, errorName, type StartedWorker, startWorker, storageError } from "./errors.ts";
+import {
+  checkStorage,
+  DestroyedError,
+  errorName,
+  type StartedWorker,
+  startWorker,
+  storageError,
+} from "./errors.ts";
 import { isMissing, storesDirectory, whenClosed } from "./handles.ts";
 import { holdLock } from "./locks.ts";
 import { findDirectory } from "./names.ts";

@@ -123,9 +123,12 @@ test("a loop over list keeps its revision while it makes the store outgrow the p
     for (const key of "abcdef") await db.put(key, "v");
     const first = await db.list({ start: "a", end: "z" }, { limit: 1 });
     const keys = first.kvs.map((kv) => kv.key);
-    for (let more = true; more; ) {
+    for (let more = true; more;) {
       for (let i = 0; i < 6; i++) await db.put("z", new Uint8Array(1 << 20));
-      const next = await db.list({ start: `${keys.at(-1)}\0`, end: "z" }, { limit: 1, revision: first.revision });
+      const next = await db.list(
+        { start: `${keys.at(-1)}\0`, end: "z" },
+        { limit: 1, revision: first.revision },
+      );
       keys.push(...next.kvs.map((kv) => kv.key));
       more = next.more;
     }
