@@ -130,8 +130,10 @@ func (f *Folder) makeDirsWith(path string, mode fs.FileMode) error {
 		return say.Errorf("the WASI host has not granted access to %s: %w", path, fs.ErrPermission)
 	case errors.Is(err, fs.ErrPermission) && !errors.Is(mkdirErr, fs.ErrPermission):
 		return err
-	case errors.Is(mkdirErr, fs.ErrExist):
+	case errors.Is(err, fs.ErrNotExist):
 		return cmp.Or(f.checkLink(path), mkdirErr)
+	case errors.Is(mkdirErr, fs.ErrExist):
+		return err
 	}
 	return mkdirErr
 }
