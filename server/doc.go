@@ -63,12 +63,12 @@
 // write can look like damage on a file system that exposes old data in place of an unfinished write, such as ext4 with
 // data=writeback.
 //
-// The node can only measure free disk space on Linux, macOS, and FreeBSD, and under Node.js. Elsewhere, a full disk
-// stops the node, so you should set [Limits.Quota] well below the size of the disk.
+// The node can only measure free disk space on Linux, macOS, and FreeBSD. Elsewhere, a full disk stops the node, so you
+// should set [Limits.Quota] well below the size of the disk.
 //
 // # WebAssembly
 //
-// The package compiles with GOOS=js and GOOS=wasip1. Because WASI has no file locks, Open returns [ErrNoLock] there
+// The package compiles with GOOS=js and GOOS=wasip1. Because neither has file locks, Open returns [ErrNoLock] there
 // unless [Config.AllowUnlocked] is set. The host can keep other processes out by holding flock(2) on the file "lock" in
 // the directory. It must also provide real randomness for lease IDs, which wazero only does with WithRandSource.
 //

@@ -49,7 +49,8 @@ func ReadIdentity(dir FileReader) (Identity, error) {
 // WriteSmallFiles gives a new directory the identity i. checkSmallFiles relies on the order: the marker, the identity,
 // and then the rest.
 func WriteSmallFiles(dir Storage, i Identity) error {
-	if err := dir.Mark(files.Marker{Cluster: i.Cluster}); err != nil {
+	// The log's first volume needs this very marker, so it won't have to be written again.
+	if err := dir.Mark(files.Marker{Cluster: i.Cluster, RecordCRC: i.Checksum()}); err != nil {
 		return err
 	}
 

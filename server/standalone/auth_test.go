@@ -22,7 +22,7 @@ func TestCrashesWithAuthentication(t *testing.T) {
 	var outcomes sync.Map // of the puts with a known outcome, by key
 	var revision uint64
 	for round := range *crashes {
-		d.stepsToFailure.Store(0)
+		d.mend()
 		n := open(t, config)
 		if round == 0 {
 			for _, r := range []kv.AuthRequest{
@@ -50,7 +50,7 @@ func TestCrashesWithAuthentication(t *testing.T) {
 			}
 		}
 
-		d.stepsToFailure.Store(int64(1 + d.random.IntN(100)))
+		d.stepsLeft.Store(d.random.Int64N(100))
 		var clients sync.WaitGroup
 		for client := range 4 {
 			clients.Go(func() { putAsAlice(n, fmt.Sprint(round, "/", client), &outcomes) })
@@ -62,9 +62,10 @@ func TestCrashesWithAuthentication(t *testing.T) {
 		}
 
 		clients.Wait()
-		if err := n.Close(); !errors.Is(err, errDisk) || d.losePower() != nil {
+		if err := n.Close(); !errors.Is(err, errDisk) {
 			t.Fatal(err)
 		}
+		d.losePower()
 	}
 }
 

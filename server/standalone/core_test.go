@@ -7,8 +7,6 @@ import (
 	"time"
 
 	"github.com/castaway-kv/castaway/kv"
-	"github.com/castaway-kv/castaway/raft"
-	"github.com/castaway-kv/castaway/replica/wal"
 	"github.com/castaway-kv/castaway/server/core"
 )
 
@@ -83,16 +81,3 @@ func (c *skewedClock) now() time.Time       { return time.Now().Add(time.Duratio
 func (c *skewedClock) jump(d time.Duration) { c.offset.Add(int64(d)) }
 
 func (n *Node) ReclaimSpace(ctx context.Context) error { return n.call(ctx, (*core.Core).Reclaim).Err }
-
-// logEntries returns all Raft entries in log.
-func logEntries(log *wal.Recovery) (all []raft.Entry) {
-	if log.Base != nil {
-		all = log.Base.Entries
-	}
-	for _, record := range log.Tail {
-		if x, ok := record.(*raft.Append); ok {
-			all = append(all, x.Entries...)
-		}
-	}
-	return all
-}

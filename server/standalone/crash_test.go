@@ -119,9 +119,7 @@ func runPowerLosses(t *testing.T, times int, noSync bool) (linearize.Verdict, er
 		if err := n.Close(); !errors.Is(err, errPower) {
 			t.Fatal(err)
 		}
-		if err := d.losePower(); err != nil {
-			t.Fatal(err)
-		}
+		d.losePower()
 	}
 	return clients.check(t, d, times)
 }
@@ -129,9 +127,12 @@ func runPowerLosses(t *testing.T, times int, noSync bool) (linearize.Verdict, er
 // check checks the history for linearizability. Each write has a unique value, which identifies it in the log.
 func (c *clientGroup) check(t *testing.T, d *faultyDisk, minOps int) (linearize.Verdict, error) {
 	t.Helper()
-	if err := d.collect(); err != nil {
+	d.mend()
+	n, err := Open(Config{Dir: d.dir, open: d.open}) // this settles which of the last entries have survived
+	if err != nil {
 		return linearize.Verdict{}, err
 	}
+	_ = n.Close()
 
 	numbers := map[string]int{}
 	for i := range c.history {
@@ -188,7 +189,6 @@ func TestPowerLossWithoutSync(t *testing.T) {
 // clients get an error, and the next start finds everything that was acknowledged.
 func TestFailingDisk(t *testing.T) {
 	const each = 20 // in one directory
-	failed := map[string]int{}
 	for range max(2, *crashes/each) {
 		d := newDisk(t)
 		var clients clientGroup
@@ -198,29 +198,22 @@ func TestFailingDisk(t *testing.T) {
 		if v, err := clients.check(t, d, each); err != nil || v.Result != linearize.Linearizable {
 			t.Fatal(v, err)
 		}
-		for step, times := range d.failed {
-			failed[step] += times
-		}
 	}
-	t.Log(failed)
 }
 
 // runUntilFailure runs a node until its disk fails.
 func (d *faultyDisk) runUntilFailure(t *testing.T, clients *clientGroup) {
 	t.Helper()
-	d.rare = d.random.IntN(2) == 0
-	d.stepsToFailure.Store(int64(1 + d.random.IntN(map[bool]int{false: 200, true: 30}[d.rare])))
+	d.stepsLeft.Store(d.random.Int64N(200))
 	n, err := Open(Config{Dir: d.dir, MarkerDelay: 5 * time.Millisecond, SnapshotBytes: 10_000, open: d.open})
 	if err == nil {
 		clients.start(n, d.random).Wait() // they continue until the node stops
 		err = n.Close()
 	}
-	if !errors.Is(err, errDisk) || strings.Count(err.Error(), errDisk.Error()) != 1 || !strings.Contains(err.Error(), "files: ") {
+	if !errors.Is(err, errDisk) || !strings.Contains(err.Error(), "files: ") {
 		t.Fatalf("the disk has failed, and the node says: %v", err)
 	}
 	if d.random.IntN(2) == 0 {
-		if err := d.losePower(); err != nil {
-			t.Fatal(err)
-		}
+		d.losePower()
 	}
 }

@@ -97,9 +97,10 @@ func crashImage(t *testing.T, n *Node, noted bool) string {
 		t.Fatal(err)
 	}
 
-	sizes, err := (&faultyDisk{dir: dir}).sizes("log/*/*")
-	for path, size := range sizes { // two sectors of the allocated zeros stand for all of them
-		err = errors.Join(err, os.Truncate(path, size+1024))
+	paths, err := filepath.Glob(filepath.Join(dir, logFiles))
+	for _, path := range paths { // two sectors of the allocated zeros stand for all of them
+		data, readErr := os.ReadFile(path)
+		err = errors.Join(err, readErr, os.Truncate(path, writtenBytes(data)+1024))
 	}
 	if err != nil {
 		t.Fatal(err)

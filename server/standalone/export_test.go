@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -212,22 +213,23 @@ func TestInterruptedImport(t *testing.T) {
 	put(t, old, "b", "2")
 
 	for limit, finished := int64(1), false; !finished; limit++ {
-		disk := newDisk(t)
-		n := open(t, Config{Dir: disk.dir, MarkerDelay: time.Hour, open: func(dir string) (storage, error) {
+		path := t.TempDir()
+		var stepsToFailure atomic.Int64
+		n := open(t, Config{Dir: path, MarkerDelay: time.Hour, open: func(dir string) (storage, error) {
 			return files.OpenWith(dir, files.Options{Disk: osdisk.Disk{}, Hook: func(_ string, do func() error) error {
-				if disk.stepsToFailure.Add(-1) == 0 {
+				if stepsToFailure.Add(-1) == 0 {
 					return errDisk
 				}
 				return do()
 			}})
 		}})
 
-		disk.stepsToFailure.Store(limit)
+		stepsToFailure.Store(limit)
 		finished = n.Import(t.Context(), bytes.NewReader(export(t, old))) == nil
 		_ = n.Close() // it reports the injected error
 
-		keys := count(t, open(t, Config{Dir: disk.dir}), "")
-		snapshots, _ := os.ReadDir(filepath.Join(disk.dir, "snapshot"))
+		keys := count(t, open(t, Config{Dir: path}), "")
+		snapshots, _ := os.ReadDir(filepath.Join(path, "snapshot"))
 		if keys != 2 && (finished || keys != 0 || len(snapshots) > 0) {
 			t.Fatalf("%d keys and the snapshots %v after a failure of step %d", keys, snapshots, limit)
 		}

@@ -115,6 +115,9 @@ func (f *Folder) makeDirsWith(path string, mode fs.FileMode) error {
 		if err := f.makeDirsWith(parent, 0o755); err != nil {
 			return err
 		}
+		if err := f.syncParent(parent); err != nil { // or a power failure could take the whole store
+			return err
+		}
 		mkdirErr = f.disk.Mkdir(path, mode)
 	}
 	if mkdirErr == nil {
