@@ -54,14 +54,14 @@ func (c *Core) loadAges(data []byte) {
 	}
 }
 
-// noteAge adds a mark for the current revision if the node needs one, and returns the job that saves it.
+// noteAge adds a mark for the current revision, and returns the job that saves it, or nil if no mark is needed.
 func (c *Core) noteAge() func() error {
 	const maxMarksPerAge = 100
 	now, revision := c.clock.wall, c.machine.Store().Revision()
 	expired := c.ages.revisionAt(now.Add(-c.history.scheduledAge()))
 	switch n := len(c.ages); {
 	case c.history.Age == 0, n > 0 && c.ages[n-1].Revision == revision:
-		return func() error { return nil }
+		return nil
 	case n > 1 && now.Sub(c.ages[n-2].Time) < c.history.Age/maxMarksPerAge:
 		c.ages = c.ages[:n-1]
 	}

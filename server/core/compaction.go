@@ -312,9 +312,10 @@ func (c *Core) compactRegularly(t *task) {
 			interval = max(time.Millisecond, min(time.Hour, age)/10)
 		}
 
-		next := c.clock.now + interval
-		_ = t.do(LogLane, c.noteAge()) // after an error, the older file is still true
-		if t.wait(nil, next) != nil || !c.compactor.mayCompact {
+		if save := c.noteAge(); save != nil {
+			_ = t.do(LogLane, save) // after an error, the older file is still true
+		}
+		if t.sleep(interval) != nil || !c.compactor.mayCompact {
 			continue
 		}
 

@@ -37,8 +37,9 @@ type Core struct {
 	// budget is the work that the current input may still do.
 	budget mvcc.Budget
 
-	// waiting holds the calls that can't be served or logged yet, in the order of their arrival.
-	waiting []*call
+	// waiting holds the calls that can't be served or logged yet, in the order of their arrival. Those that
+	// Config.InOrder concerns are in ordered instead, where only the first can continue.
+	waiting, ordered []*call
 	// timeoutAt is no later than the first timeout of a call. progressAt is when the disk last got something done.
 	timeoutAt, progressAt time.Duration
 	log                   log
@@ -234,17 +235,21 @@ func (c *Core) closeWhenIdle() {
 		return
 	}
 
-	lastWrites := func() error { return nil }
+	storage, lastWrites := c.storage, func() error { return nil }
 	if c.err == nil && c.log.synced.Record > 0 {
-		saveAges, mark := c.noteAge(), c.markerJob()
+		saveAges, mark, history := c.noteAge(), c.markerJob(), c.history
 		lastWrites = func() error {
-			_ = saveAges() // the older file is still true
+			if saveAges != nil {
+				_ = saveAges() // the older file is still true
+			}
+			if history.isUnsaved {
+				_ = storage.WriteOptional(historyFile, []byte(history.Encode())) // the operator has been warned
+			}
 			return ignoreRefusal(mark())
 		}
 	}
 
 	c.phase = closing
-	storage := c.storage
 	c.queue(LogLane, func() error { return cmp.Or(lastWrites(), storage.Close()) }, func(err error) {
 		c.phase, c.err = stopped, cmp.Or(c.err, err)
 	})

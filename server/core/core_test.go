@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/server/internal/files"
@@ -118,5 +119,43 @@ func TestHoldsAreLimitedInNumber(t *testing.T) {
 	h.sleep(longHold)
 	if holds := readPages(1); holds != 1 {
 		t.Errorf("there are %d holds after the others have expired", holds)
+	}
+}
+
+// A request waits only for the leases that had expired when it arrived, even if more expire during every sync.
+func TestExpiringLeasesBlockNobody(t *testing.T) {
+	h := open(t, Config{KeepDeadlines: true})
+	for range 100 {
+		h.do(kv.LeaseGrantRequest{TTL: 2})
+		h.now = h.now.Add(10 * time.Millisecond)
+	}
+	h.sleep(time.Second)
+
+	isAnswered := false
+	h.submit(kv.Get("k"), func(kv.Response, error) { isAnswered = true })
+	if isAnswered {
+		t.Fatal("the read has overtaken a revocation")
+	}
+	for !isAnswered {
+		h.now = h.now.Add(3 * time.Millisecond)
+		h.step(LogLane)
+	}
+	if left := h.machine.Leases().Len(); left < 50 {
+		t.Errorf("the read has waited until only %d leases were left", left)
+	}
+}
+
+// Commits get their turn even if the node's regular jobs take longer than their intervals.
+func TestSlowJobsLeaveRoomForCommits(t *testing.T) {
+	h := open(t, Config{Compaction: Compaction{Age: 10 * time.Millisecond}})
+	result := errors.New("no reply")
+	h.sleep(time.Millisecond)
+	h.submit(kv.PutRequest{Key: "k"}, func(_ kv.Response, err error) { result = err })
+	for len(h.pending) > 0 {
+		h.sleep(3 * time.Millisecond)
+		h.step(LogLane)
+	}
+	if result != nil {
+		t.Error(result)
 	}
 }

@@ -57,7 +57,7 @@ func (c *Core) NextJob(lane Lane) *Job {
 	}
 
 	q := &c.lanes[lane]
-	if len(q.queued) == 0 {
+	if len(q.queued) == 0 { // the other jobs come first, so that no marker is older than the last commit
 		c.queueCommit()
 	}
 	job := q.queued[0]

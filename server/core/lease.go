@@ -51,8 +51,7 @@ func (c *Core) resumeLeases(t *task) error {
 			return err
 		}
 	}
-	c.revokeExpired()
-	return t.await(func() bool { return !c.mustAwaitRevocations() })
+	return t.awaitApplied(c.revokeOverdue())
 }
 
 // answerOnceDurable is like answer, but first saves the deadline that response announces, if the node keeps deadlines.
@@ -99,8 +98,14 @@ func (c *Core) revokeExpired() {
 	}
 }
 
-// mustAwaitRevocations reports whether a request would see the keys of a lease whose deadline the node has promised to
-// keep. That's the case for the first one after a pause, which overtakes the timer.
-func (c *Core) mustAwaitRevocations() bool {
-	return c.config.KeepDeadlines && (c.log.applied.Index < c.expiryIndex || c.nextExpiry() <= c.clock.lease)
+// revokeOverdue logs the revocations of all expired leases if the node keeps deadlines, and returns the index of the
+// last revocation. Otherwise, the first request after a pause would overtake the timer, and see their keys.
+func (c *Core) revokeOverdue() raft.Index {
+	if !c.config.KeepDeadlines || c.IsStopping() {
+		return 0
+	}
+	for c.nextExpiry() <= c.clock.lease {
+		c.revokeExpired()
+	}
+	return c.expiryIndex
 }

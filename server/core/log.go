@@ -176,7 +176,7 @@ func (c *Core) markRegularly(t *task) {
 
 		marker := c.log.synced
 		err := t.do(LogLane, c.markerJob())
-		if err == nil {
+		if err == nil && !c.isDiskFull() {
 			c.log.marked = marker
 		} else if c.noteRefusal(err) != nil {
 			c.stop(err)

@@ -25,8 +25,7 @@ func (c *Core) makeSpace(x *call) {
 
 // removeObstacle does the work of makeSpace. It returns kv.ErrNoSpace if x can't fit.
 func (c *Core) removeObstacle(t *task, x *call) error {
-	last := c.log.last() // the writes ahead may delete or replace values
-	if err := t.await(func() bool { return c.log.applied.Index >= last }); err != nil {
+	if err := t.awaitApplied(c.log.last()); err != nil { // the writes ahead may delete or replace values
 		return err
 	}
 
@@ -85,8 +84,7 @@ func (c *Core) freeDisk(t *task, x *call) error {
 // defragments, and disarms the alarm.
 func (c *Core) Reclaim(id uint64) {
 	c.submitMaintenance(id, func(t *task) error {
-		last := c.log.last() // the writes ahead may be the deletions that make room
-		if err := t.await(func() bool { return c.log.applied.Index >= last }); err != nil {
+		if err := t.awaitApplied(c.log.last()); err != nil { // the writes ahead may be the deletions that make room
 			return err
 		}
 		return c.reclaimSpace(t, c.machine.Store().Revision(), smallestPut())

@@ -9,6 +9,7 @@ import (
 	"github.com/castaway-kv/castaway/kv/auth"
 	"github.com/castaway-kv/castaway/kv/lease"
 	"github.com/castaway-kv/castaway/kv/mvcc"
+	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/replica"
 )
 
@@ -27,6 +28,8 @@ type call struct {
 	maintain func(*task) error
 	// since is when the call arrived, or when it entered the log.
 	since time.Duration
+	// after is the entry that must be applied before a read is served.
+	after raft.Index
 	// isBusy is set while a task works for the call.
 	isBusy, isAnswered bool
 	write
@@ -44,15 +47,13 @@ func (c *Core) Submit(id uint64, caller auth.Caller, request kv.Request) {
 	}
 
 	c.readClock()
-	if c.config.KeepDeadlines && c.IsOpen() {
-		c.revokeExpired()
-	}
-	if c.IsOpen() && kv.ReadOnly(request) && !c.mustAwaitRevocations() { // most reads need no call
+	after := c.revokeOverdue()
+	if c.IsOpen() && kv.ReadOnly(request) && c.log.applied.Index >= after { // most reads need no call
 		response, err := c.read(caller, request)
 		c.out.Replies = append(c.out.Replies, Reply{id, request, response, err})
 		return
 	}
-	c.submit(&call{id: id, caller: caller, request: request})
+	c.submit(&call{id: id, caller: caller, request: request, after: after})
 }
 
 // submitMaintenance starts a call that takes several steps.
@@ -68,16 +69,14 @@ func (c *Core) submit(x *call) {
 		return
 	}
 
-	isBehind := c.isOrdered(x) && slices.ContainsFunc(c.waiting, c.isOrdered)
-	if isBehind || !c.try(x) {
-		c.waiting = append(c.waiting, x)
+	queue := &c.waiting
+	if c.config.InOrder && x.id != 0 && (x.maintain != nil || !replica.IsRead(x.request)) {
+		queue = &c.ordered
+	}
+	if isBehind := queue == &c.ordered && len(c.ordered) > 0; isBehind || !c.try(x) {
+		*queue = append(*queue, x)
 		c.watchTimeout(x)
 	}
-}
-
-// isOrdered reports whether x must not pass other such calls.
-func (c *Core) isOrdered(x *call) bool {
-	return c.config.InOrder && x.id != 0 && (x.maintain != nil || !replica.IsRead(x.request))
 }
 
 // try takes x as far as it can go, and reports whether it has finished waiting.
@@ -85,14 +84,14 @@ func (c *Core) try(x *call) bool {
 	switch {
 	case x.isAnswered:
 		return true
-	case x.isBusy, c.mustAwaitRevocations():
+	case x.isBusy:
 		return false
 	case x.maintain != nil:
 		x.isBusy = true
 		c.spawn(func(t *task) { c.answer(x, nil, x.maintain(t)) })
 		return false
 	case replica.IsRead(x.request):
-		return c.tryRead(x)
+		return c.log.applied.Index >= x.after && c.tryRead(x)
 	}
 	return c.tryWrite(x)
 }
@@ -101,17 +100,13 @@ func (c *Core) try(x *call) bool {
 func (c *Core) retryWaiting() {
 	calls := c.waiting
 	c.waiting = nil // for the calls that these start
-
-	isBlocked := false
-	calls = slices.DeleteFunc(calls, func(x *call) bool {
-		if isBlocked && c.isOrdered(x) {
-			return false
-		}
-		isDone := c.try(x)
-		isBlocked = isBlocked || (!isDone && c.isOrdered(x))
-		return isDone
-	})
+	calls = slices.DeleteFunc(calls, c.try)
 	c.waiting = append(calls, c.waiting...)
+
+	for len(c.ordered) > 0 && c.try(c.ordered[0]) {
+		c.ordered[0] = nil
+		c.ordered = c.ordered[1:]
+	}
 }
 
 // read executes a request that needs no log entry. All acknowledged writes have been applied, so it is linearizable.
@@ -150,14 +145,16 @@ func (c *Core) answer(x *call, response kv.Response, err error) {
 
 // Cancel says that the host no longer waits for a call. If that is a write that hasn't entered the log, it never will.
 func (c *Core) Cancel(id uint64) {
-	if i := slices.IndexFunc(c.waiting, func(x *call) bool { return x.id == id }); i >= 0 {
-		c.waiting[i].isAnswered = true
+	for _, queue := range [][]*call{c.waiting, c.ordered} {
+		if i := slices.IndexFunc(queue, func(x *call) bool { return x.id == id }); i >= 0 {
+			queue[i].isAnswered = true
+		}
 	}
 }
 
 // failCalls answers each call without an outcome for which errorOf returns an error.
 func (c *Core) failCalls(errorOf func(*call) error) {
-	for _, x := range slices.Concat(c.log.calls, c.waiting) {
+	for _, x := range slices.Concat(c.log.calls, c.waiting, c.ordered) {
 		if x.isAnswered {
 			continue
 		}

@@ -52,30 +52,29 @@ func (c Config) Open() (Storage, error) {
 }
 
 // NopStorage is a Storage that discards everything.
-type NopStorage struct{ nop }
+type NopStorage struct{}
 
-type nop struct{}
+func (NopStorage) ReadFile(string) ([]byte, error)             { return nil, fs.ErrNotExist }
+func (NopStorage) Truncate(wal.LogEnd) error                   { return nil }
+func (NopStorage) Append([]wal.Encoded) error                  { return nil }
+func (NopStorage) Sync() error                                 { return nil }
+func (NopStorage) Flush() error                                { return nil }
+func (NopStorage) Mark(files.Marker) error                     { return nil }
+func (NopStorage) InsertCheckpoint(wal.Encoded) error          { return nil }
+func (NopStorage) Trim(uint64) error                           { return nil }
+func (NopStorage) OpenSnapshot(string) (files.File, error)     { return nil, fs.ErrNotExist }
+func (NopStorage) RemoveSnapshots(string, ...string) error     { return nil }
+func (NopStorage) WriteFile(string, []byte) error              { return nil }
+func (NopStorage) ReadOptional(files.Optional) ([]byte, error) { return nil, fs.ErrNotExist }
+func (NopStorage) WriteOptional(files.Optional, []byte) error  { return nil }
+func (NopStorage) Free() int64                                 { return unknownSpace }
+func (NopStorage) Close() error                                { return nil }
 
-func (nop) ReadFile(string) ([]byte, error) { return nil, fs.ErrNotExist }
-func (nop) Load(accept func(files.Log) error) error {
+func (NopStorage) Load(accept func(files.Log) error) error {
 	return accept(files.Log{MarkerErr: fs.ErrNotExist})
 }
-func (nop) Truncate(wal.LogEnd) error                   { return nil }
-func (nop) Append([]wal.Encoded) error                  { return nil }
-func (nop) Sync() error                                 { return nil }
-func (nop) Flush() error                                { return nil }
-func (nop) Mark(files.Marker) error                     { return nil }
-func (nop) InsertCheckpoint(wal.Encoded) error          { return nil }
-func (nop) Trim(uint64) error                           { return nil }
-func (nop) OpenSnapshot(string) (files.File, error)     { return nil, fs.ErrNotExist }
-func (nop) RemoveSnapshots(string, ...string) error     { return nil }
-func (nop) WriteFile(string, []byte) error              { return nil }
-func (nop) ReadOptional(files.Optional) ([]byte, error) { return nil, fs.ErrNotExist }
-func (nop) WriteOptional(files.Optional, []byte) error  { return nil }
-func (nop) Free() int64                                 { return unknownSpace }
-func (nop) Close() error                                { return nil }
 
-func (nop) SaveSnapshot(save func(io.Writer) (string, error)) error {
+func (NopStorage) SaveSnapshot(save func(io.Writer) (string, error)) error {
 	_, err := save(io.Discard)
 	return err
 }

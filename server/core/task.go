@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/raft"
 )
 
 // A task is work of several steps, written as blocking code. It is a coroutine, so it has the core to itself until it
@@ -91,6 +92,11 @@ func (t *task) await(isReady func() bool) error {
 		}
 	}
 	return t.until(isReady)
+}
+
+// awaitApplied is await for the application of an entry.
+func (t *task) awaitApplied(index raft.Index) error {
+	return t.await(func() bool { return t.core.log.applied.Index >= index })
 }
 
 // do has the host run a job, and returns its error. After ErrStopped, the job may still be running.

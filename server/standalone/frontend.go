@@ -25,7 +25,8 @@ func (n *Node) Execute(ctx context.Context, request kv.Request) (kv.Response, er
 // Interceptor wraps a request, which do executes.
 type Interceptor func(ctx context.Context, request kv.Request, do func() (kv.Response, error)) (kv.Response, error)
 
-// Intercept passes all later calls of Do and Execute through i, including the node's own compactions.
+// Intercept passes all later calls of Do and Execute through i, including the node's own compactions. For
+// those, i runs under the node's lock, so it must be brief and call no method of the node but Status.
 func (n *Node) Intercept(i Interceptor) { n.interceptor.Store(&i) }
 
 // interceptCompaction is core.Config.OnCompact. It suspends the interceptor until the outcome is known.
