@@ -26,7 +26,17 @@ export function later(callback: () => void): void {
 }
 
 /** Calls back after a turn of the event loop. `setTimeout` would wait for milliseconds, or in a hidden tab for seconds. */
-export function nextTurn(callback: () => void): void {
+export const nextTurn: (callback: () => void) => void = chooseNextTurn();
+
+function chooseNextTurn() {
+  // workerd delivers a message without letting timers run.
+  if (globalThis.navigator?.userAgent === "Cloudflare-Workers")
+    return (callback: () => void) => void realEnvironment.setTimeout(callback, 0);
+  // Node's first message would load its whole HTTP client.
+  return typeof setImmediate === "function" ? unfaked(globalThis, "setImmediate") : afterMessage;
+}
+
+function afterMessage(callback: () => void): void {
   const { port1, port2 } = new MessageChannel();
   port1.onmessage = () => {
     port1.close(); // an open port keeps Node alive
