@@ -14,9 +14,8 @@ export class Pacer {
   /** When the last turn was asked for or came. */
   #sliceStart = 0;
   #awaitsTurn = false;
-  /** The steps that wait for the turn, of which the first `#numDone` have run. */
-  #waiting: (() => void)[] = [];
-  #numDone = 0;
+  /** The steps that wait for the turn. */
+  readonly #waiting: (() => void)[] = [];
 
   constructor(environment: Environment) {
     this.#clock = environment.performance;
@@ -43,11 +42,8 @@ export class Pacer {
   readonly #onTurn = () => {
     this.#sliceStart = this.#clock.now();
     this.#awaitsTurn = false;
-    while (this.#numDone < this.#waiting.length) {
-      if (!this.#hasTime()) return;
-      this.#waiting[this.#numDone++]?.();
-    }
-    this.#waiting = [];
-    this.#numDone = 0;
+    let numDone = 0;
+    while (numDone < this.#waiting.length && this.#hasTime()) this.#waiting[numDone++]?.();
+    this.#waiting.splice(0, numDone);
   };
 }

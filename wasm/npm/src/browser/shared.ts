@@ -65,7 +65,8 @@ const CLEARED = "the store was deleted when the site's data was cleared: open it
 
 function stalled(): UnavailableError {
   return new UnavailableError(
-    `the tab that owns the store has not responded for ${STALL_SECONDS} seconds: if it is paused or frozen, close it`,
+    `the tab that owns the store has not responded for ${STALL_SECONDS} seconds: ` +
+      "dismiss any dialog there, or if it is paused or frozen, close it",
   );
 }
 
