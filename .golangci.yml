@@ -78,6 +78,10 @@ linters:
       - linters: [revive]
         text: "^exported: comment on exported"
         source: '^\s*// \w+: '
+      # The interfaces files.Disk and core.Storage document these methods.
+      - linters: [revive]
+        path: ^server/
+        text: '^exported: exported method (Disk|NopStorage)\.'
       # Tests quote long lines of output, and existing links depend on the bytes of the dictionary.
       - linters: [lll]
         path: _test\.go|raftsim/link/dictionary\.go

@@ -33,8 +33,8 @@
 //	           one goroutine for the log, and one for snapshots
 //
 // Callers take turns under a mutex. To keep the turns short, an input does a bounded amount of work. Long reads finish
-// on the caller's goroutine after it has released the mutex. When the log has too many writes in progress, new ones wait
-// outside it.
+// on the caller's goroutine after it has released the mutex. When the log has too many writes in progress, new ones
+// wait outside it.
 //
 // All writes that arrive during a sync share the next one (group commit). The node stops as soon as the log reports an
 // error, since the state of the disk is then unknown. On restart, it recovers from the data on disk.

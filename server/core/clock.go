@@ -20,7 +20,8 @@ type clock struct {
 	// lease is the time for leases. It stands still during a stall, because clients can't renew their leases then, and
 	// never runs fast, so no lease expires early.
 	//
-	// With Config.KeepDeadlines, stalls count. So does the time that only the wall clock shows, as when a laptop sleeps.
+	// With Config.KeepDeadlines, stalls count. So does the time that only the wall clock shows, as when a laptop
+	// sleeps.
 	lease time.Duration
 	// wallElapsed is how far the wall clock has moved forward since start.
 	wallElapsed time.Duration

@@ -320,8 +320,9 @@ func (c *Core) compactRegularly(t *task) {
 		}
 
 		history := c.optionalHistory(c.oldestScheduled(), 0)
-		history.room = math.MaxInt64                                 // ignore the quota: a write that would exceed it calls makeSpace
-		_ = c.compact(t, c.oldestNeeded(&history, history.budget())) // it notes its errors
+		history.room = math.MaxInt64 // ignore the quota: a write that would exceed it calls makeSpace
+		target := c.oldestNeeded(&history, history.budget())
+		_ = c.compact(t, target) // it notes its errors
 
 		// While the alarm fails the health checks, no write may come that would disarm it.
 		if slices.ContainsFunc(c.machine.Alarms(), isNoSpace) {

@@ -88,7 +88,7 @@ func (h *host) abandon() {
 		}
 		h.jobs[lane] = nil
 	}
-	h.Core.Close()
+	h.Close()
 	h.endTasks()
 }
 

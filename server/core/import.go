@@ -10,11 +10,11 @@ import (
 	"github.com/castaway-kv/castaway/kv/machine"
 )
 
-// These errors are documented in package server.
-var (
-	ErrNotNew          = errors.New("a snapshot can only be imported into a new store, and this one has been written to")
-	ErrRevisionTooHigh = errors.New("a revision above 2^52 leaves too little room for writes")
-)
+// ErrNotNew is documented in package server.
+var ErrNotNew = errors.New("a snapshot can only be imported into a new store, and this one has been written to")
+
+// ErrRevisionTooHigh is documented in package server.
+var ErrRevisionTooHigh = errors.New("a revision above 2^52 leaves too little room for writes")
 
 // MaxImportedRevision is half of the range in which JavaScript's numbers are exact.
 const MaxImportedRevision = 1 << 52

@@ -178,7 +178,8 @@ func (c *Core) serve() {
 
 	for _, a := range c.machine.Alarms() {
 		if a.Alarm != kv.NoSpace || c.history.KeepAll { // otherwise the first write that fits disarms it
-			c.note(warnLevel, "an alarm is still raised: writes fail until etcdctl alarm disarm", "alarm", a.Alarm.String())
+			c.note(warnLevel, "an alarm is still raised: writes fail until etcdctl alarm disarm",
+				"alarm", a.Alarm.String())
 		}
 	}
 }

@@ -37,7 +37,10 @@ func (c Compaction) Encode() string {
 // from a newer version might keep more than any other.
 func decodeCompaction(text string) (Compaction, error) {
 	saved := files.ParseObject([]byte(text))
-	c := Compaction{time.Duration(saved.Int("age_ns")), saved.Int("revisions"), saved.Bool("keep_all"), saved.Bool("recent")}
+	c := Compaction{
+		Age: time.Duration(saved.Int("age_ns")), Revisions: saved.Int("revisions"),
+		KeepAll: saved.Bool("keep_all"), Recent: saved.Bool("recent"),
+	}
 	if !saved.IsValid() || saved.HasUnread() || c == (Compaction{}) || c.Validate() != nil {
 		return Compaction{KeepAll: true}, errors.New("it contains no setting that this version knows")
 	}

@@ -29,8 +29,8 @@ type snapshotState struct {
 	storeSize, storeChanges int64
 	// replayCost counts the keys that the comparisons and deletions since then visit.
 	replayCost int64
-	// isRunning is set from the start of a snapshot until the files that it replaces are deleted. ended counts the times
-	// that it was cleared.
+	// isRunning is set from the start of a snapshot until the files that it replaces are deleted. ended counts the
+	// times that it was cleared.
 	isRunning bool
 	ended     int
 	progress  snapshotProgress

@@ -193,12 +193,13 @@ func (s *Server) completeURLs() {
 
 	c.PeerURLs = slices.Sorted(slices.Values(c.PeerURLs))
 	var saved []string
-	if text, _ := files.At(c.Dir, osdisk.Disk{}).ReadOptional(peerURLsFile); peerURLsFile.IsOwn(text) { // there may be none
+	dir := files.At(c.Dir, osdisk.Disk{})
+	if text, _ := dir.ReadOptional(peerURLsFile); peerURLsFile.IsOwn(text) { // there may be none
 		saved = strings.Fields(string(text))
 	}
 	if len(c.PeerURLs) == 0 || slices.Equal(saved, c.PeerURLs) {
 		c.PeerURLs = saved
-	} else if err := files.At(c.Dir, osdisk.Disk{}).WriteOptional(peerURLsFile, []byte(strings.Join(c.PeerURLs, "\n")+"\n")); err != nil {
+	} else if err := dir.WriteOptional(peerURLsFile, []byte(strings.Join(c.PeerURLs, "\n")+"\n")); err != nil {
 		c.Log.Warn("the peer URLs can't be saved: set --initial-advertise-peer-urls on every start", "error", err)
 	}
 	if len(c.PeerURLs) == 0 {

@@ -98,7 +98,8 @@ func (f *file) Allocate(size int64) { f.queue(operation{kind: opAllocate, a: flo
 
 func (f *file) Require(h files.Held) error {
 	if h.Path != "" {
-		f.queue(operation{kind: opRequire, path: h.Path, a: math.Float64frombits(h.ID[0]), b: math.Float64frombits(h.ID[1])})
+		device, inode := math.Float64frombits(h.ID[0]), math.Float64frombits(h.ID[1])
+		f.queue(operation{kind: opRequire, path: h.Path, a: device, b: inode})
 	}
 	return nil
 }

@@ -72,9 +72,13 @@ func startJobs() float64 {
 	return nextCall()
 }
 
+// resume continues the job that waits for the results in the input.
+//
 //go:wasmexport resume
 func resume(lane, size uint32) float64 {
-	node.resume(core.Lane(lane), input[:size])
+	node.lanes[lane].results = input[:size]
+	node.runJob(core.Lane(lane))
+	node.drain()
 	return nextCall()
 }
 

@@ -62,13 +62,6 @@ func (s *session) startJobs() {
 	s.drain()
 }
 
-// resume continues the job that waits for these results.
-func (s *session) resume(id core.Lane, results []byte) {
-	s.lanes[id].results = results
-	s.runJob(id)
-	s.drain()
-}
-
 // runJob runs the job of a lane until it has ended or needs the disk.
 func (s *session) runJob(id core.Lane) {
 	l := s.lanes[id]

@@ -19,7 +19,7 @@ const lifecycleID = 0
 type host interface {
 	// reply takes an encoded nodewire.Reply.
 	reply(id uint32, message []byte)
-	// operate starts a batch of package hostdisk. The host passes its results to session.resume.
+	// operate starts a batch of package hostdisk. The host passes its results to the export resume.
 	operate(lane core.Lane, operations []byte)
 }
 

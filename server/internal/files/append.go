@@ -19,8 +19,8 @@ type volumeLog struct {
 	// hasNewName is set until the name of the newest file is synced, and isNew until that of the volume is.
 	hasNewName, isNew bool
 
-	// file is the newest WAL file, or nil before the first append. Its records take size bytes, and zeros may follow them
-	// up to allocatedSize.
+	// file is the newest WAL file, or nil before the first append. Its records take size bytes, and zeros may follow
+	// them up to allocatedSize.
 	file                Writer
 	filePath            string
 	size, allocatedSize int64

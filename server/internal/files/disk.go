@@ -12,8 +12,8 @@ import (
 // match. Two jobs may use a Disk at the same time, and any call may suspend its job.
 type Disk interface {
 	Traits() Traits
-	// Lock creates a file if necessary, and locks it until the result is closed or the process ends. It returns ErrLocked
-	// or ErrNoLock.
+	// Lock creates a file if necessary, and locks it until the result is closed or the process ends. It returns
+	// ErrLocked or ErrNoLock.
 	Lock(path string) (io.Closer, error)
 
 	Stat(path string) (Info, error)

@@ -39,7 +39,8 @@ type change []binding
 func (d *Disk) newNode(mode fs.FileMode) *node {
 	d.lastID++
 	return &node{
-		id: d.lastID, mode: mode, entries: map[string]*node{}, durableEntries: map[string]*node{}, dirty: map[int64]bool{},
+		id: d.lastID, mode: mode,
+		entries: map[string]*node{}, durableEntries: map[string]*node{}, dirty: map[int64]bool{},
 	}
 }
 

@@ -24,7 +24,8 @@ type Disk struct {
 	Capacity int64
 	// Host says which host to imitate.
 	Host files.Traits
-	// Hook, if not nil, is called before each operation except Close, with a text such as "sync /data/synced.json.part".
+	// Hook, if not nil, is called before each operation except Close, with a text such as "sync
+	// /data/synced.json.part".
 	// It may suspend the caller. If it returns an error, the operation fails with it and changes nothing. As on Linux,
 	// the writes for which a sync has failed stay readable, but no later sync makes them durable.
 	Hook func(operation string) error
@@ -165,11 +166,12 @@ func (d *Disk) List(path string) (names []string, err error) {
 }
 
 func (d *Disk) ReadFile(path string, buffer []byte) (data []byte, err error) {
+	data = buffer[:0]
 	err = d.runOn("read", path, func(b binding) error {
 		if b.node.mode.IsDir() {
 			return syscall.EISDIR
 		}
-		data = append(buffer[:0], b.node.data...)
+		data = append(data, b.node.data...)
 		return nil
 	})
 	return data, err
