@@ -35,6 +35,8 @@ type Config struct {
 
 	// Disk holds Dir. Only jobs use it.
 	Disk files.Disk
+	// Pause, if not nil, is called by a job that computes for long, so that a host with one thread can do other work.
+	Pause func()
 	// Now and Random are the only sources of time and chance.
 	Now    func() time.Time
 	Random func() uint64

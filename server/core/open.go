@@ -123,7 +123,7 @@ func (l *loaded) read(config *Config, storage Storage, log files.Log, identity I
 		return err
 	}
 	l.snapshotSize, l.snapshotChanges = l.machine.Store().Size(), l.machine.Store().Changes()
-	return Replay(config.Dir, l.machine, l.Base.Entries)
+	return Replay(config.Dir, l.machine, l.Base.Entries, config.Pause)
 }
 
 // removeLeftovers removes the torn tail and the obsolete files that a crash may have left.

@@ -78,10 +78,18 @@ type Checksummer interface {
 	StartChecksum(size uint64) (wait func() (uint64, error))
 }
 
-// Replay applies entries of the log of the directory at path to state, and clears their data to free its memory.
-func Replay(path string, state *machine.Machine, entries []raft.Entry) error {
+// entriesPerPause small entries take a few milliseconds to replay in WebAssembly.
+const entriesPerPause = 512
+
+// Replay applies entries of the log of the directory at path to state, and clears their data to free its memory. It
+// calls pause now and then, unless that is nil.
+func Replay(path string, state *machine.Machine, entries []raft.Entry, pause func()) error {
 	budget := state.Budget()
 	for i := range entries {
+		if pause != nil && i%entriesPerPause == entriesPerPause-1 {
+			pause()
+		}
+
 		e := &entries[i]
 		if e.Kind != raft.Normal {
 			continue

@@ -35,6 +35,11 @@ func (c *Core) Status() Status {
 	}
 }
 
+// Sizes returns Status.Size, and how much of it a compaction could free.
+func (c *Core) Sizes() (total, obsolete int64) {
+	return c.machine.Size(), c.machine.Store().ObsoleteBytes()
+}
+
 // IsIdle reports whether all writes have been applied, and no snapshot is in progress.
 func (c *Core) IsIdle() bool { return len(c.log.calls) == 0 && c.snapshot.isIdle() }
 

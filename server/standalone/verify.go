@@ -69,7 +69,7 @@ func replay(dir string, snapshot snapshotFile, entries []raft.Entry) (*machine.M
 	config.Lease.MinTTL = 1 // a node applies its own at each start
 	state, err := snapshot.load(dir, config)
 	if err == nil {
-		err = core.Replay(dir, state, entries)
+		err = core.Replay(dir, state, entries, nil)
 	}
 	if err != nil {
 		return nil, Report{}, err

@@ -42,14 +42,16 @@ func reserve(size uint32) unsafe.Pointer {
 	return unsafe.Pointer(unsafe.SliceData(input))
 }
 
-// storeSize returns the size of the store in bytes, or 0 unless it is open.
+// storeWeight measures the longest call that the store might take, or returns 0 unless it is open. That is its size in
+// bytes, in which the current keys count twice: only an export visits the history, but sorting or deleting costs more.
 //
-//go:wasmexport storeSize
-func storeSize() float64 {
+//go:wasmexport storeWeight
+func storeWeight() float64 {
 	if !node.core.IsOpen() {
 		return 0
 	}
-	return float64(node.core.Status().Size)
+	total, obsolete := node.core.Sizes()
+	return float64(2*total - obsolete)
 }
 
 // Each of the other exports returns the result of nextCall.

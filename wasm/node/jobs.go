@@ -41,6 +41,9 @@ func (s *session) awaitDisk(operations []byte) (results []byte) {
 	return results
 }
 
+// pause suspends the running job with an empty batch, which lets the host decide when it continues.
+func (s *session) pause() { s.awaitDisk([]byte{}) }
+
 // canStartJob reports whether startJobs has something to do.
 func (s *session) canStartJob() bool {
 	for _, id := range allLanes {

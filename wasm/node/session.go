@@ -49,6 +49,7 @@ func newSession(h host, config core.Config) *session {
 	}
 
 	config.Disk = hostdisk.New(s.awaitDisk)
+	config.Pause = s.pause
 	s.core = core.New(config)
 	s.drain()
 	return s

@@ -30,8 +30,8 @@ const MAX_DOWNLOAD_BYTES = 600_000;
 
 /** Stores near the limits for a node in the page, and of 20 MB. */
 const STALL_STORES = [
-  { keys: 900, valueBytes: 100 },
-  { keys: 17_000, valueBytes: 100 },
+  { keys: 1700, valueBytes: 100 },
+  { keys: 15_000, valueBytes: 1 },
   { keys: 10_000, valueBytes: 2000 },
   { keys: 150_000, valueBytes: 100 },
 ];

@@ -26,7 +26,7 @@ interface Exports {
   memory: WebAssembly.Memory;
   _initialize(): void;
   reserve(size: number): number;
-  storeSize(): number;
+  storeWeight(): number;
   open(size: number): number;
   call(id: number, size: number): number;
   startJobs(): number;
@@ -67,8 +67,8 @@ export async function startEngine(
 
 /** An instance of the module. It calls neither the listener nor the disk from within the module or from `send`. */
 export class Engine implements Connection {
-  /** The size of the store when it last used the disk. */
-  storeBytes = 0;
+  /** The result of the export `storeWeight` when the store last used the disk. */
+  storeWeight = 0;
   readonly #setup: EngineOptions;
   readonly #listener: EngineListener;
   readonly #environment: Environment;
@@ -245,7 +245,7 @@ export class Engine implements Connection {
     this.#pacer.run(() =>
       this.#enter(() => {
         const delay = this.#go.resume(lane, this.#write(results));
-        this.storeBytes = this.#go.storeSize();
+        this.storeWeight = this.#go.storeWeight();
         return delay;
       }),
     );

@@ -2,7 +2,7 @@ import { deferred } from "../deferred.ts";
 import { CallKind } from "../encode.ts";
 import { Engine } from "../engine.ts";
 import type { NodeOptions } from "../options.ts";
-import { type DiskMessage, MAX_STORE_BYTES_IN_PAGE, type ToWorker } from "./protocol.ts";
+import { type DiskMessage, MAX_WEIGHT_IN_PAGE, type ToWorker } from "./protocol.ts";
 
 export interface PageNodeListener {
   /** Sends a message to the worker. */
@@ -48,7 +48,7 @@ export class PageNode {
 
   send(id: number, call: Uint8Array): void {
     if (this.#onClosed) return;
-    if (this.#engine.storeBytes + this.#unansweredBytes + call.length > MAX_STORE_BYTES_IN_PAGE) {
+    if (this.#engine.storeWeight + 2 * (this.#unansweredBytes + call.length) > MAX_WEIGHT_IN_PAGE) {
       this.#listener.handOver();
       return;
     }

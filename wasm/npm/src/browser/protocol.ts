@@ -89,11 +89,11 @@ export type ToClient =
   | { type: "refusal"; attempt: number; reason: string };
 
 /**
- * The page runs a node only if its files have at most this many bytes, and until the store has this size. Recovering,
- * listing, and exporting each take one task, whose length grows with them.
+ * The page runs a node only if its files have at most this many bytes, and until the store has this weight (see
+ * Engine). Loading a snapshot, listing, and exporting each take one task, whose length grows with them.
  */
-export const MAX_FILE_BYTES_IN_PAGE = 128 << 10;
-export const MAX_STORE_BYTES_IN_PAGE = 4 << 20;
+export const MAX_FILE_BYTES_IN_PAGE = 256 << 10;
+export const MAX_WEIGHT_IN_PAGE = 4 << 20;
 
 /** A batch of file operations of the node in the page, or their results. */
 export interface DiskMessage {

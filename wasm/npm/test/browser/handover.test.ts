@@ -1,7 +1,7 @@
 // Where the node runs, and its move from the page to the worker.
 import type { Browser, Page } from "puppeteer-core";
 import { afterAll, afterEach, beforeAll, expect, inject, test } from "vitest";
-import { MAX_FILE_BYTES_IN_PAGE, MAX_STORE_BYTES_IN_PAGE } from "../../src/browser/protocol.ts";
+import { MAX_FILE_BYTES_IN_PAGE, MAX_WEIGHT_IN_PAGE } from "../../src/browser/protocol.ts";
 import { isFirefox, launch, newTab, openStore, ownsStore } from "./browser.ts";
 
 declare global {
@@ -110,7 +110,7 @@ test("a store that grows moves to the worker, keeps the order of writes, and hol
     const value = new Uint8Array(limit / 8);
     const puts = await Promise.all(Array.from({ length: 60 }, () => db.put("large", value)));
     return puts.map((put) => put.revision);
-  }, MAX_STORE_BYTES_IN_PAGE);
+  }, MAX_WEIGHT_IN_PAGE);
   expect(revisions).toEqual(revisions.toSorted((a, b) => a - b));
   expect(await page.evaluate(async () => (await db.bytes.get("large"))?.version)).toBe(60);
   expect(await clients.evaluate((c) => c.finish())).toEqual(NOTHING_LOST);
@@ -152,7 +152,7 @@ test("large files are opened in the worker, and a large snapshot is imported the
     for (let i = 0; i < 8; i++) await source.put(`${i}`, new Uint8Array(limit / 8));
     await db.importSnapshot(await source.exportSnapshot());
     return (await db.bytes.list()).count;
-  }, MAX_STORE_BYTES_IN_PAGE);
+  }, MAX_WEIGHT_IN_PAGE);
   expect([count, await placeOfNode(page)]).toEqual([8, "worker"]);
 });
 
@@ -162,7 +162,7 @@ test("closing the store during a handover fails no write", async () => {
     const resume = delayPosts();
     const puts = Array.from({ length: 8 }, () => errorOf(db.put("k", new Uint8Array(limit / 4))));
     return { resume, errors: Promise.all([...puts, errorOf(db.close())]) };
-  }, MAX_STORE_BYTES_IN_PAGE);
+  }, MAX_WEIGHT_IN_PAGE);
   const opened = openStore(guest, "closing");
   const errors = await outcomes.evaluate(({ resume, errors }) =>
     Promise.resolve(resume()).then(() => errors),
