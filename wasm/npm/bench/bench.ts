@@ -138,8 +138,7 @@ async function measureStore(visit: Visit, store: string, samples: Samples): Prom
 
 type StallStore = (typeof STALL_STORES)[number];
 
-const stallRow = ({ keys, valueBytes }: StallStore) =>
-  `${format(keys)} values of ${format(valueBytes)} bytes`;
+const stallRow = ({ keys, valueBytes }: StallStore) => `${format(keys)} values of ${format(valueBytes, 0)} B`;
 
 async function measureStalls(visit: Visit, store: StallStore, samples: Samples): Promise<void> {
   const stall = (page: Page, step: string) =>
