@@ -1,7 +1,6 @@
 package syntax
 
 import (
-	"fmt"
 	"strings"
 
 	"github.com/castaway-kv/castaway/internal/text/escape"
@@ -29,7 +28,7 @@ func quoteWithEscapes(text string) string {
 			continue
 		}
 		for _, b := range []byte(char) {
-			fmt.Fprintf(&quoted, `\%03o`, b)
+			quoted.Write([]byte{'\\', '0' + b>>6, '0' + b>>3&7, '0' + b&7})
 		}
 	}
 	return "$'" + quoted.String() + "'"

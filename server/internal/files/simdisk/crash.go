@@ -114,7 +114,8 @@ func (d *Disk) syncNames(dir *node) {
 			b.applyTo(b.dir.durableEntries)
 			// An earlier change in the other directory of a rename must not undo it.
 			for i := range left {
-				left[i] = slices.DeleteFunc(left[i], func(old binding) bool { return old.dir == b.dir && old.name == b.name })
+				hasSameName := func(old binding) bool { return old.dir == b.dir && old.name == b.name }
+				left[i] = slices.DeleteFunc(left[i], hasSameName)
 			}
 		}
 	}
