@@ -82,6 +82,9 @@ linters:
       - linters: [revive]
         path: ^server/
         text: '^exported: exported method (Disk|NopStorage)\.'
+      # JavaScript calls these, and the linter does not know go:wasmexport.
+      - linters: [unused]
+        path: wasm/node/exports_wasip1\.go
       # Tests quote long lines of output, and existing links depend on the bytes of the dictionary.
       - linters: [lll]
         path: _test\.go|raftsim/link/dictionary\.go
