@@ -46,6 +46,39 @@ func (s *Store) BumpRevision(n kv.Revision) error {
 	return s.compactAndReclaim(s.revision)
 }
 
+// Follow raises all of the store's revisions by the same amount, so that it can replace a store that has reached the
+// revision last. No key has one of that store's revisions afterward, and its watchers find their history compacted.
+// The store must come straight from Restore, because it is changed in place.
+func (s *Store) Follow(last kv.Revision) {
+	s.compacted = max(s.compacted, 1)
+	first := s.compacted
+	for head := range s.index.scan(kv.Prefix("")) {
+		for v := head; v != nil; v = v.older {
+			if v.live() {
+				first = min(first, v.create)
+			}
+		}
+	}
+
+	// A watcher that is up to date needs last+1, so that revision must be gone too.
+	shift := max(0, last+2-first)
+	s.revision += shift
+	s.compacted += shift
+	s.reclaimed = s.compacted
+	treeOf(&s.index).Ascend(func(c treeItem) bool {
+		c.lastMod += shift
+		for _, v := range c.heads {
+			for ; v != nil; v = v.older {
+				v.mod += shift
+				if v.live() {
+					v.create += shift
+				}
+			}
+		}
+		return true
+	})
+}
+
 // garbageAt returns the size of the versions that a compaction at r discards, and the sub-revisions of the changes at r
 // that are among them, because the same transaction changed their key again.
 func (l *changelog) garbageAt(r kv.Revision) (bytes int64, superseded map[int64]bool) {

@@ -209,6 +209,37 @@ func TestStoreAgainstModel(t *testing.T) {
 	})
 }
 
+// Follow keeps every readable state, under revisions that are new to whoever knows the replaced store.
+func TestFollow(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		s := New()
+		for _, r := range rapid.SliceOfN(someRequest(2), 0, 20).Draw(t, "requests") {
+			_, _ = s.Apply(r)
+		}
+		last := kv.Revision(rapid.IntRange(1, 30).Draw(t, "last"))
+		raised, _ := Restore(bytes.NewReader(save(t, s)))
+		raised.Follow(last)
+		checkStore(t, raised)
+		if _, err := raised.Events(last + 1); !errors.Is(err, kv.ErrCompacted) {
+			t.Fatalf("a watcher at revision %d gets %v", last, err)
+		}
+
+		shift := raised.Revision() - s.Revision()
+		for revision := max(1, s.Compacted()); revision <= s.Revision(); revision++ {
+			want, _ := s.Range(kv.RangeRequest{Span: kv.Prefix(""), Revision: revision})
+			for i := range want.KVs {
+				want.KVs[i].CreateRevision += shift
+				want.KVs[i].ModRevision += shift
+			}
+			got, err := raised.Range(kv.RangeRequest{Span: kv.Prefix(""), Revision: revision + shift})
+			isReused := slices.ContainsFunc(got.KVs, func(pair kv.KeyValue) bool { return pair.CreateRevision <= last })
+			if err != nil || isReused || got.Count != want.Count || !slices.Equal(got.KVs, want.KVs) {
+				t.Fatalf("at revision %d: %v (%v), want %v", revision, got, err, want)
+			}
+		}
+	})
+}
+
 // History agrees with a read of the key at every revision.
 func TestHistoryAgainstReads(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {

@@ -62,17 +62,40 @@ func (c *Core) LoadExport(caller auth.Caller, r io.Reader) (*machine.Machine, er
 
 // Import atomically fills a new store with the result of LoadExport.
 func (c *Core) Import(id uint64, state *machine.Machine) {
-	c.submitMaintenance(id, func(t *task) error { return c.importState(t, state) })
+	c.submitImport(id, state, func() error {
+		if m := c.machine; m.Store().Revision() > 1 || m.Leases().Len() > 0 || !new(m.Auth()).IsNew() {
+			return ErrNotNew
+		}
+		return nil
+	})
 }
 
+// Replace is like Import for a store that may be in use. The state's revisions are raised above those of the store.
+func (c *Core) Replace(id uint64, state *machine.Machine) {
+	c.submitImport(id, state, func() error {
+		state.Store().Follow(c.machine.Store().Revision())
+		return PrepareImport(state, 0)
+	})
+}
+
+// submitImport calls prepare once the store has stopped changing, and then imports state unless that has failed.
+func (c *Core) submitImport(id uint64, state *machine.Machine, prepare func() error) {
+	c.submitMaintenance(id, func(t *task) error {
+		if err := t.await(c.IsIdle); err != nil {
+			return err
+		}
+		if err := prepare(); err != nil {
+			return err
+		}
+		return c.importState(t, state)
+	})
+}
+
+// importState saves state as a snapshot, which takes effect with a single write to the log. Meanwhile, writes wait and
+// no lease expires, because a restart would apply their entries to the wrong state.
 func (c *Core) importState(t *task, state *machine.Machine) error {
-	if err := t.await(c.IsIdle); err != nil {
-		return err
-	}
-	switch m := c.machine; {
-	case m.Store().Revision() > 1, m.Leases().Len() > 0, !new(m.Auth()).IsNew():
-		return ErrNotNew
-	case !c.space().fitsQuota(state.Size()):
+	switch {
+	case !(space{quota: c.config.Limits.Quota}).fitsQuota(state.Size()):
 		return say.Errorf("the snapshot has %d bytes, which is beyond the quota: open the store with a larger one",
 			state.Size())
 	case c.isDiskFull():
@@ -85,8 +108,8 @@ func (c *Core) importState(t *task, state *machine.Machine) error {
 	c.snapshot.imported, c.snapshot.importIndex = state, c.log.last()+1
 	finishHistory := c.prepareHistory(t, setting)
 
-	// A snapshot needs an entry after the last one. The store is still empty, so this one deletes nothing.
-	_, err := t.awaitCall(kv.DeleteRangeRequest{Span: kv.Prefix("")}, c.appendToLog)
+	// A snapshot needs an entry after the last one. This one deletes an empty range.
+	_, err := t.awaitCall(kv.DeleteRangeRequest{Key: "k", End: "k"}, c.appendToLog)
 	if err == nil {
 		err = c.defragment(t)
 	}

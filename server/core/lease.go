@@ -75,7 +75,7 @@ func (c *Core) answerOnceDurable(x *call, response kv.Response, err error) {
 
 // nextExpiry returns the time, on the clock for leases, at which revokeExpired has something to do.
 func (c *Core) nextExpiry() time.Duration {
-	if c.isDiskFull() {
+	if c.isDiskFull() || c.snapshot.imported != nil {
 		return Never
 	}
 	return c.machine.Wake()

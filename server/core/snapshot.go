@@ -43,7 +43,7 @@ type snapshotState struct {
 	aborted int
 	// needsTrial is set from an abort until a trial fits; see takeSnapshot.
 	needsTrial bool
-	// imported is set during Import. From importIndex on, snapshots contain it instead of the empty state.
+	// imported is set during Import. From importIndex on, snapshots contain it instead of the old state.
 	imported    *machine.Machine
 	importIndex raft.Index
 }
@@ -161,18 +161,14 @@ func (c *Core) startSnapshot() {
 func (c *Core) takeSnapshot(t *task, saved *raft.Snapshot) (err error) {
 	s, l := &c.snapshot, &c.log
 	if s.needsTrial {
-		trial := c.beginSnapshot(c.machine.CloneState())
+		trial := c.beginSnapshot()
 		if _, err := c.saveSnapshot(t, trial, true); err != nil {
 			return err
 		}
 		s.needsTrial = false
 	}
 
-	state := c.machine.CloneState()
-	if s.imported != nil && l.applied.Index >= s.importIndex {
-		state = s.imported
-	}
-	job := c.beginSnapshot(state)
+	job := c.beginSnapshot()
 	unapplied := l.entries(l.applied.Index, l.encoded)
 	split, checkpoint := l.writer.Split(raft.Snapshot{Last: job.Last, Members: Members()}, unapplied)
 	l.unwritten = append(l.unwritten, split)
@@ -194,9 +190,14 @@ func (c *Core) takeSnapshot(t *task, saved *raft.Snapshot) (err error) {
 	return c.removeReplaced(t, saved, split.Number-1)
 }
 
-// beginSnapshot notes that a snapshot or a trial is about to save state, and returns its description.
-func (c *Core) beginSnapshot(state *machine.Machine) *replica.SnapshotJob {
+// beginSnapshot notes that a snapshot or a trial is about to save the state, and returns its description.
+func (c *Core) beginSnapshot() *replica.SnapshotJob {
 	s := &c.snapshot
+	state := s.imported
+	if state == nil || c.log.applied.Index < s.importIndex {
+		state = c.machine.CloneState()
+	}
+
 	s.noteStore(state.Store())
 	s.replayCost, c.log.bytes = 0, 0
 	s.remainingBytes, s.checkpointBytes = state.Size(), c.log.ahead.bytes
@@ -231,7 +232,7 @@ func (c *Core) saveSnapshot(t *task, job *replica.SnapshotJob, isTrial bool) (ra
 func (c *Core) removeReplaced(t *task, saved *raft.Snapshot, checkpoint uint64) error {
 	storage := c.storage
 	err := t.do(SnapshotLane, func() error { return storage.Trim(checkpoint) })
-	// An import must not leave the old log behind, which would pass for an empty store if the checkpoint were lost.
+	// An import must not leave the old log behind, which would bring back the old state if the checkpoint were lost.
 	if c.snapshot.imported == nil {
 		err = c.noteRefusal(err)
 	}

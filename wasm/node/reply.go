@@ -48,6 +48,8 @@ func (s *session) sendError(id uint32, err error, isWrite bool) {
 		e.Code = nodewire.LeaseNotFound
 	case errors.Is(err, kv.ErrNoSpace):
 		e.Code = nodewire.NoSpace
+	case errors.Is(err, core.ErrNotNew):
+		e.Text += "; to discard its contents, pass { replace: true }"
 	}
 	s.send(id, nodewire.Reply{Err: e})
 }

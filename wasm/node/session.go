@@ -81,7 +81,7 @@ func (s *session) receive(id uint32, message []byte) {
 	case nodewire.Export:
 		s.export(id)
 	case nodewire.Import:
-		s.importSnapshot(id, c.Snapshot)
+		s.importSnapshot(id, c.Snapshot, c.Replace)
 	case nodewire.Hold:
 		s.core.Hold(c.Reader, c.Revision)
 		s.send(id, nodewire.Reply{})
@@ -136,14 +136,17 @@ func (s *session) export(id uint32) {
 	s.send(id, nodewire.Reply{Snapshot: new(snapshot.String())})
 }
 
-func (s *session) importSnapshot(id uint32, snapshot string) {
+func (s *session) importSnapshot(id uint32, snapshot string, replace bool) {
 	growMemory(len(snapshot))
 	state, err := s.core.LoadExport(auth.Caller{}, strings.NewReader(snapshot))
-	if err != nil {
+	switch {
+	case err != nil:
 		s.sendError(id, err, false)
-		return
+	case replace:
+		s.core.Replace(uint64(id), state)
+	default:
+		s.core.Import(uint64(id), state)
 	}
-	s.core.Import(uint64(id), state)
 }
 
 func (s *session) status() *nodewire.Status {
