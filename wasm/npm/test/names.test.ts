@@ -27,6 +27,8 @@ test("a name that is too long for the disk is explained", async () => {
 
 test("a directory is opened only under the spelling that its locks use", async () => {
   stubDisk("Notes");
-  await expect(open("NOTES")).resolves.toEqual({ name: "Notes" });
-  await expect(openDirectory("notes")).rejects.toThrow("different capitalization");
+  await expect(open("Notes")).resolves.toEqual({ name: "Notes" });
+  await expect(open("NOTES")).resolves.toEqual({ name: "NOTES+v" });
+  await expect(open("notes")).resolves.toEqual({ name: "notes+0" });
+  await expect(openDirectory("notes")).rejects.toThrow("differs only in case");
 });

@@ -9,14 +9,21 @@ const MAX_FILE_NAME = 255;
 let lastLookup: Promise<unknown> = Promise.resolve();
 
 /**
- * Returns the directory of a store, from which its locks also take their names. If the disk ignores case, "Notes" and
- * "notes" share their files, so both get the spelling that's on the disk. `create` settles that spelling for a new store.
+ * Returns the directory of a store, from which its locks also take their names. That is the encoded name, unless the disk
+ * ignores case and another store has taken it. `create` settles which store comes first.
  */
 export function findDirectory(name: string, { create }: { create: boolean }): Promise<string> {
-  const directory = encodeURIComponent(name).replaceAll(".", "%2E");
-  const spelling = lastLookup.then(() => storedSpelling(directory, create));
-  lastLookup = spelling;
-  return spelling;
+  const plain = encodeURIComponent(name).replaceAll(".", "%2E");
+  // No encoded name has a plus sign. The number after it has a bit for each character that is a capital.
+  const capitals = BigInt(`0b${name.replace(/[^A-Z]/g, "0").replace(/[A-Z]/g, "1")}`);
+  const distinct = `${plain}+${capitals.toString(36)}`;
+
+  const directory = lastLookup.then(async () => {
+    if (await storedSpelling(distinct, false)) return distinct; // the other store may have been destroyed since
+    return ((await storedSpelling(plain, create)) ?? plain) === plain ? plain : distinct;
+  });
+  lastLookup = directory;
+  return directory;
 }
 
 /** Opens or creates the result of `findDirectory`. */
@@ -31,14 +38,15 @@ export async function openDirectory(directory: string): Promise<FileSystemDirect
   });
 
   // The store might have been destroyed and recreated since the lookup, in which case we hold the wrong locks.
-  if ((await storedSpelling(directory, false)) !== directory)
+  if (((await storedSpelling(directory, false)) ?? directory) !== directory)
     throw new UnavailableError(
-      "another tab has created the store with different capitalization: open it again",
+      "another tab has just created a store whose name differs only in case: open this one again",
     );
   return handle;
 }
 
-async function storedSpelling(directory: string, create: boolean): Promise<string> {
+/** Returns a directory's name on a disk that ignores case, or undefined if it's missing or the disk is of another kind. */
+async function storedSpelling(directory: string, create: boolean): Promise<string | undefined> {
   try {
     const stores = await storesDirectory();
     const root = await navigator.storage.getDirectory();
@@ -48,5 +56,5 @@ async function storedSpelling(directory: string, create: boolean): Promise<strin
   } catch {
     // Either case matters, the store doesn't exist, or the storage has failed, which its next use will report.
   }
-  return directory;
+  return undefined;
 }
