@@ -44,7 +44,8 @@ export class Client {
   readonly #end = new AbortController();
   /** Aborted once the client is closed or has failed, with the error for new calls. */
   readonly ended = this.#end.signal;
-  #failure: Error | undefined;
+  /** What has ended the client, unless that was `close`. */
+  failure: Error | undefined;
   #closed: Promise<void> | undefined;
   /** Called when no call is pending any more. */
   #onIdle: (() => void) | undefined;
@@ -56,7 +57,7 @@ export class Client {
       reset: (cause) => client.#reset(cause),
       stall: (error) => client.#abandonCalls(error),
       fail: (error) => {
-        client.#failure = error;
+        client.failure = error;
         client.#end.abort(error);
         client.#abandonCalls(error);
         client.#endWatches(error);
@@ -123,7 +124,7 @@ export class Client {
     }).then(async () => {
       this.#endWatches();
       await this.#connection.close();
-      if (this.#failure) throw this.#failure;
+      if (this.failure) throw this.failure;
     });
     return this.#closed;
   }

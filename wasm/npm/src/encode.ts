@@ -3,7 +3,7 @@ import { invalidRequest } from "./decode.ts";
 import { InvalidRequestError } from "./errors.ts";
 import type { NodeOptions } from "./options.ts";
 import { pooledCopy } from "./pool.ts";
-import type { Compare, Data, Keys, ListOptions, Operation, Transaction } from "./types.ts";
+import type { Compare, Data, Keys, ListOptions, Operation, PutOptions, Transaction } from "./types.ts";
 
 /** The first byte of a call. */
 export const CallKind = {
@@ -157,10 +157,18 @@ function optionalInteger(name: string, value: unknown): number {
   return value === undefined ? 0 : checkInteger(name, value, 1);
 }
 
-export function checkLease(id: unknown): bigint {
+function checkLease(id: unknown): bigint {
   const value = typeof id === "string" && /^-?\d{1,19}$/.test(id) ? BigInt(id) : undefined;
   if (value !== undefined && BigInt.asIntN(64, value) === value) return value;
   throw invalidArgument("lease", "a lease ID (a 64-bit integer as a decimal string)", id);
+}
+
+/** Checks the options that give a key its lease. */
+export function checkLeaseOptions({ lease, ttl }: PutOptions): void {
+  if (lease !== undefined) checkLease(lease);
+  if (ttl !== undefined) checkInteger("ttl", ttl, 1);
+  if (lease !== undefined && ttl !== undefined)
+    throw new TypeError("options: expected lease or ttl, found both");
 }
 
 function indexOf(name: string, value: unknown, choices: readonly unknown[]): number {
@@ -179,6 +187,12 @@ export function toBytes(name: string, data: unknown): Uint8Array {
   if (typeof data !== "string") throw invalidArgument(name, "a string or a Uint8Array", data);
   if (LONE_SURROGATE.test(data)) throw invalidArgument(name, "a string without lone surrogates", data);
   return utf8.encode(data);
+}
+
+/** Like toBytes, for data that is needed after the call returns, because the caller may reuse its buffers. */
+export function copyBytes(name: string, data: unknown): Uint8Array {
+  const bytes = toBytes(name, data);
+  return bytes === data ? new Uint8Array(bytes) : bytes;
 }
 
 /** A range in etcd's notation: an empty end means one key, and the end "\0" means no end. */
@@ -331,7 +345,8 @@ export const encode = {
   },
   compact: (revision: number) =>
     simpleRequest(false, RequestKind.compact, checkInteger("revision", revision, 1)),
-  grant: (ttl: number) => simpleRequest(false, RequestKind.grant, 0, checkInteger("ttl", ttl, 1)),
+  // A second grant only leaves a lease that nobody knows, and that expires without deleting anything.
+  grant: (ttl: number) => simpleRequest(true, RequestKind.grant, 0, checkInteger("ttl", ttl, 1)),
   revoke: (id: string) => simpleRequest(false, RequestKind.revoke, BigInt(id)),
   keepAlive: (id: string) => simpleRequest(true, RequestKind.keepAlive, BigInt(id)),
   timeToLive: (id: string) => simpleRequest(true, RequestKind.timeToLive, BigInt(id), 1),
@@ -347,12 +362,12 @@ export const encode = {
     bytes: writer.begin(CallKind.release).integer(reader).finish(),
     isRepeatable: true,
   }),
-  import(data: Uint8Array | ArrayBuffer): Call {
+  import(data: Uint8Array | ArrayBuffer, replace: boolean): Call {
     const isBuffer = Object.prototype.toString.call(data) === "[object ArrayBuffer]"; // of any realm
     const snapshot = isBuffer ? new Uint8Array(data) : data;
     if (!isBytes(snapshot)) throw invalidArgument("snapshot", "a Uint8Array or an ArrayBuffer", snapshot);
     // A snapshot is larger than the writer's buffer may become.
-    const header = writer.begin(CallKind.import).integer(snapshot.length).finish();
+    const header = writer.begin(CallKind.import).integer(Number(replace)).integer(snapshot.length).finish();
     const bytes = new Uint8Array(header.length + snapshot.length);
     bytes.set(header);
     bytes.set(snapshot, header.length);

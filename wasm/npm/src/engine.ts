@@ -8,6 +8,7 @@ import { UnavailableError } from "./errors.ts";
 import type { NodeOptions } from "./options.ts";
 import { Pacer } from "./pacer.ts";
 import { pooledCopy } from "./pool.ts";
+import { MAX_DELAY_MS } from "./waits.ts";
 import { System } from "./wasi.ts";
 
 export interface EngineOptions {
@@ -48,9 +49,6 @@ const MAX_KEPT_INPUT_BYTES = 2 << 20;
 /** Enough for any store in the page, even during an export. Pages that stay unused take no physical memory. */
 const MIN_HEAP_BYTES = 64 << 20;
 const PAGE_BYTES = 64 << 10;
-
-/** Longer delays overflow a timer, which then fires at once. */
-const MAX_DELAY_MS = 2 ** 31 - 1;
 
 type Message = [id: number, bytes: Uint8Array];
 

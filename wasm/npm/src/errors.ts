@@ -43,6 +43,11 @@ export class LeaseNotFoundError extends StoreError {
   override name = "LeaseNotFoundError";
 }
 
+/** The lock has been lost, so somebody else might hold it by now. */
+export class LockLostError extends StoreError {
+  override name = "LockLostError";
+}
+
 /**
  * The store has reached its quota, or the disk is full. Reads and deletions still work. Call `reclaimSpace` to allow
  * other writes again.
@@ -84,6 +89,7 @@ brandClasses({
   CompactedError,
   FutureRevisionError,
   LeaseNotFoundError,
+  LockLostError,
   NoSpaceError,
   LockedError,
   DamagedError,

@@ -1,20 +1,20 @@
-import { bindMethods } from "./bind.ts";
+/// <reference lib="esnext.disposable" preserve="true" />
+import { bindDispose, bindMethods } from "./bind.ts";
 import type { Reader } from "./decode.ts";
 import { type Call, encode, invalidArgument } from "./encode.ts";
-import { realEnvironment } from "./environment.ts";
 import { LeaseNotFoundError } from "./errors.ts";
 import type { CallOptions, Data, LeaseStatus } from "./types.ts";
+import { sleep } from "./waits.ts";
 
 type Send<T extends Data> = (call: Call, options: CallOptions) => Promise<Reader<T>>;
-
-/** Longer delays overflow a timer, which then fires at once. */
-const MAX_DELAY_MS = 2 ** 31 - 1;
 
 /**
  * A lease gives keys a limited lifetime. Get one from `store.lease` and pass its `id` to `put`. When the lease expires
  * or is revoked, its keys are deleted and its methods start throwing LeaseNotFoundError.
  */
 export class Lease<T extends Data = string> {
+  /** Revokes the lease unless it has ended, for `await using`. */
+  declare [Symbol.asyncDispose]: () => Promise<void>;
   /** The lease's ID, a 64-bit integer written in decimal as in etcd's JSON API. */
   readonly id: string;
   readonly #send: Send<T>;
@@ -26,6 +26,11 @@ export class Lease<T extends Data = string> {
     this.id = id;
     this.#send = send;
     bindMethods(this);
+    bindDispose(this, () =>
+      this.revoke().catch((error) => {
+        if (!(error instanceof LeaseNotFoundError)) throw error;
+      }),
+    );
   }
 
   /** Renews the lease once and returns its new time to live in seconds. */
@@ -46,7 +51,7 @@ export class Lease<T extends Data = string> {
     while (!signal.aborted) {
       try {
         const delay = ((await this.keepAlive({ signal })) * 1000) / 3;
-        await sleep(Math.min(MAX_DELAY_MS, delay), [signal, this.#storeEnded]);
+        await sleep(delay, [signal, this.#storeEnded]);
       } catch (error) {
         if (!signal.aborted) throw error;
       }
@@ -71,20 +76,4 @@ export class Lease<T extends Data = string> {
   #notFound(): LeaseNotFoundError {
     return new LeaseNotFoundError(`lease ${this.id} has expired or been revoked`);
   }
-}
-
-/** Resolves after a delay on the store's clock, or as soon as one of the signals is aborted. */
-function sleep(milliseconds: number, signals: AbortSignal[]): Promise<void> {
-  return new Promise((resolve) => {
-    const wake = () => {
-      realEnvironment.clearTimeout(timer as never);
-      for (const signal of signals) signal.removeEventListener("abort", wake);
-      resolve();
-    };
-    const timer = realEnvironment.setTimeout(
-      wake,
-      signals.some((signal) => signal.aborted) ? 0 : milliseconds,
-    );
-    for (const signal of signals) signal.addEventListener("abort", wake);
-  });
 }

@@ -1,35 +1,44 @@
 /// <reference lib="esnext.disposable" preserve="true" />
 import { bindDispose, bindMethods } from "./bind.ts";
-import { Client, newReaderId } from "./client.ts";
+import { Client, newReaderId, throwIfAborted } from "./client.ts";
 import type { Connect } from "./connection.ts";
 import { asBytes, asString, type Decoding, decodeError, decodeKeyValue, Reader } from "./decode.ts";
 import {
   type Call,
   checkFields,
-  checkLease,
+  checkLeaseOptions,
+  copyBytes,
   copySpan,
   encode,
+  invalidArgument,
   LIST_OPTIONS,
   type Span,
-  toBytes,
   toSpan,
 } from "./encode.ts";
 import { Lease } from "./lease.ts";
-import { takeTurn, withTurnTimeout } from "./turns.ts";
+import { live } from "./recipes/live.ts";
+import { lock } from "./recipes/lock.ts";
+import type { Handle } from "./recipes/retry.ts";
+import { transact, update } from "./recipes/transact.ts";
 import type {
   CallOptions,
   Data,
   DeleteResult,
   GetOptions,
+  ImportOptions,
   IterateOptions,
   Keys,
   KeyValue,
   ListOptions,
   ListResult,
+  Lock,
+  LockOptions,
   PutOptions,
   PutResult,
   StoreStatus,
   Transaction,
+  TransactOptions,
+  Tx,
   TxnResult,
   UpdateOptions,
   WatchOptions,
@@ -37,7 +46,7 @@ import type {
 import { Watch } from "./watch.ts";
 
 const GET_FIELDS = ["revision", "signal"];
-const PUT_FIELDS = ["lease", "signal"];
+const PUT_FIELDS = ["lease", "ttl", "signal"];
 const LIST_FIELDS = [...LIST_OPTIONS, "signal"];
 const ITERATE_FIELDS = ["revision", "keysOnly", "signal"];
 
@@ -180,8 +189,17 @@ export class Store<T extends Data = string> {
 
   /** Creates a key or replaces its value. The request can be up to 1.5 MiB. */
   async put(key: Data, value: Data, options: PutOptions & CallOptions = {}): Promise<PutResult> {
+    if (options.ttl !== undefined) return this.#putWithTtl(key, value, options);
     const call = encode.put(key, value, options.lease);
     return this.#read(call, await this.#call(call, options, PUT_FIELDS)).result() as PutResult;
+  }
+
+  async #putWithTtl(key: Data, value: Data, options: PutOptions & CallOptions): Promise<PutResult> {
+    checkFields("options", options, PUT_FIELDS);
+    checkLeaseOptions(options);
+    const { ttl = 0, signal } = options;
+    const pair = [copyBytes("key", key), copyBytes("value", value)] as const;
+    return this.put(...pair, { lease: (await this.lease(ttl, { signal })).id, signal });
   }
 
   /** Deletes a key, or every key in a range, in a single revision. */
@@ -201,45 +219,75 @@ export class Store<T extends Data = string> {
   }
 
   /**
-   * Atomically replaces a key's value with the result of `change`, which receives undefined if the key doesn't exist.
-   * An existing key keeps its lease, while a new key is attached to the one in the `lease` option. If `change` throws,
-   * nothing is written.
+   * Runs `work` as a serializable transaction, and returns its result. If another writer changes a key that `work` has
+   * read, its writes are discarded and it runs again, so it shouldn't have other effects. If it throws, nothing is
+   * written. It can read and write up to 127 keys each.
    *
-   * `update` writes with a compare-and-swap on the mod revision, calling `change` again with the new value if another
-   * writer gets there first. It never retries after an error, since retrying after an OutcomeUnknownError could apply
-   * the change twice.
+   * The writes are never applied twice. If a lost response leaves it open whether they were applied once, the call
+   * throws OutcomeUnknownError.
+   *
+   * @example
+   * await store.transact(async (tx) => tx.put("n", String(Number((await tx.get("n")) ?? 0) + 1)));
+   */
+  transact<Result>(
+    work: (tx: Tx<T>) => Result | Promise<Result>,
+    options: TransactOptions & CallOptions = {},
+  ): Promise<Result> {
+    return transact(this.#handle(), work, options);
+  }
+
+  /**
+   * Atomically replaces a key's value with the result of `change`, which receives undefined if the key doesn't exist.
+   * This is `transact` for a single key, except that an existing key keeps its lease.
    *
    * To avoid conflicts, updates to the same key within a process or tab run one at a time. However, the next one starts
    * anyway if `change` takes more than a second (or up to 16 seconds on a retry). If `change` itself writes the key
    * every time it's called, `update` never finishes.
    */
-  async update<Value extends Data>(
-    name: Data,
+  update<Value extends Data>(
+    key: Data,
     change: (value: T | undefined) => Value | Promise<Value>,
     options: UpdateOptions & CallOptions = {},
   ): Promise<{ revision: number; value: Value }> {
-    checkFields("options", options, ["lease", "signal"]);
-    const { lease, signal } = options;
-    if (lease !== undefined) checkLease(lease); // a mistake must not wait until the key is missing
+    return update(this.#handle(), key, change, options);
+  }
 
-    const key = Uint8Array.from(toBytes("key", name)); // the caller may reuse a buffer
-    for (let attempt = 0; ; attempt++) {
-      const turn = takeTurn(`${key} in ${this.#name}`);
-      try {
-        if (turn.begun) await unlessAborted(turn.begun, signal);
-        const current = await this.get(key, { signal });
-        const value = await withTurnTimeout(turn, attempt, unlessAborted(change(current?.value), signal));
-        const { succeeded, revision } = await this.txn(
-          {
-            compare: [{ key, modRevision: current?.modRevision ?? 0 }],
-            success: [{ put: key, value, lease: current ? current.lease : lease }],
-          },
-          { signal },
-        );
-        if (succeeded) return { revision, value };
-      } finally {
-        turn.end();
-      }
+  /**
+   * Waits for the lock with the given name, runs `work`, releases the lock, and returns the result of `work`. Callers get
+   * the lock one at a time and in turn, so a `work` that keeps running is an elected leader. A holder that asks for the
+   * same lock again waits for itself.
+   *
+   * A holder can lose the lock at any moment, for example while its tab is frozen. It should stop once its `signal` is
+   * aborted, and pass its `fence` to every write, since it might be too late to notice.
+   *
+   * @example
+   * await store.lock("report", { ttl: 10 }, ({ fence }) => store.update("report", writeReport, { fence }));
+   */
+  lock<Result>(
+    name: string,
+    options: LockOptions,
+    work: (lock: Lock) => Result | Promise<Result>,
+  ): Promise<Result> {
+    return lock(this.bytes.#handle(), name, options, work);
+  }
+
+  /**
+   * Yields the keys in a range, and then again whenever they have changed. Each list comes from a single revision, the
+   * newest when you ask for it, so a slow reader skips the ones in between. The loop continues through compactions,
+   * restores, and changes of owner. It ends when the store is closed, and throws the reason if its signal is aborted.
+   *
+   * @example
+   * for await (const jobs of store.live({ prefix: "job/" })) render(jobs);
+   */
+  live(keys: Exclude<Keys, Data>, options: CallOptions = {}): AsyncGenerator<KeyValue<T>[], void, undefined> {
+    try {
+      checkFields("options", options, ["signal"]);
+      toRange("live", keys);
+      throwIfAborted(this.#client.ended);
+      const copies = Object.entries(keys).map(([name, key]) => [name, key && copyBytes(name, key)]);
+      return live(this.#handle(), Object.fromEntries(copies), options.signal);
+    } catch (error) {
+      return rejectNext(error);
     }
   }
 
@@ -284,11 +332,19 @@ export class Store<T extends Data = string> {
   }
 
   /**
-   * Atomically fills a new store from the result of `exportSnapshot`. It throws InvalidRequestError if the store has
-   * ever been written to, or if the snapshot is damaged.
+   * Atomically loads the result of `exportSnapshot`. If the snapshot is damaged or doesn't fit, the store stays as it is.
+   *
+   * A new store becomes an exact copy. Any other store needs `replace`, which raises all of the snapshot's revisions above
+   * the store's own. A comparison with an earlier revision then fails, and watches throw CompactedError.
    */
-  async importSnapshot(snapshot: Uint8Array | ArrayBuffer, options: CallOptions = {}): Promise<void> {
-    await this.#send(encode.import(snapshot), options);
+  async importSnapshot(
+    snapshot: Uint8Array | ArrayBuffer | Blob,
+    options: ImportOptions & CallOptions = {},
+  ): Promise<void> {
+    const { replace = false } = options;
+    if (typeof replace !== "boolean") throw invalidArgument("replace", "true or false", replace);
+    const bytes = isBlob(snapshot) ? await snapshot.arrayBuffer() : snapshot;
+    await this.#send(encode.import(bytes, replace), options, ["replace", "signal"]);
   }
 
   /** Returns the store's revisions, size, and quota, and whether its files are safe from eviction. */
@@ -302,8 +358,8 @@ export class Store<T extends Data = string> {
   }
 
   /**
-   * Waits for the requests that have already been sent, then closes the store. An `update` that hasn't sent its write
-   * yet will fail. Watches end between revisions and might miss the latest ones. If the store had already failed,
+   * Waits for the requests that have already been sent, then closes the store. An `update` or `transact` that hasn't
+   * sent its write yet will fail. Watches end between revisions and might miss the latest ones. If the store had already failed,
    * `close` still releases it but throws the cause of the failure.
    *
    * Other callers of `open` can keep using the same store. You won't lose data if your program exits without calling
@@ -311,6 +367,10 @@ export class Store<T extends Data = string> {
    */
   close(): Promise<void> {
     return this.#client.close();
+  }
+
+  #handle(): Handle<T> {
+    return { store: this, name: this.#name, decode: this.#decode, client: this.#client };
   }
 
   #lease(id: bigint): Lease<T> {
@@ -353,20 +413,12 @@ function toRange(method: string, keys: Keys): Span {
   return toSpan(keys);
 }
 
+// instanceof would fail for a Blob of another realm.
+function isBlob(value: unknown): value is Blob {
+  return typeof (value as Blob | undefined)?.arrayBuffer === "function";
+}
+
 /** Returns an iterator whose first `next()` rejects, since an async API shouldn't throw synchronously. */
 async function* rejectNext(error: unknown): AsyncGenerator<never, void, undefined> {
   yield Promise.reject<never>(error);
-}
-
-/** Waits for `value`, but throws the signal's reason as soon as it is aborted. */
-function unlessAborted<T>(value: T | Promise<T>, signal: AbortSignal | undefined): T | Promise<T> {
-  if (!signal) return value;
-  return new Promise((resolve, reject) => {
-    const abort = () => reject(signal.reason);
-    if (signal.aborted) abort();
-    signal.addEventListener("abort", abort);
-    Promise.resolve(value)
-      .then(resolve, reject)
-      .finally(() => signal.removeEventListener("abort", abort));
-  });
 }

@@ -2,7 +2,10 @@
 export type Data = string | Uint8Array;
 
 /** One key, all keys with a prefix, or the keys from `start` up to but excluding `end`, in byte order. */
-export type Keys = Data | { prefix: Data } | { start: Data; end?: Data | undefined };
+export type Keys =
+  | Data
+  | { prefix: Data; start?: never; end?: never }
+  | { start: Data; end?: Data | undefined; prefix?: never };
 
 /** A key with its value. */
 export interface KeyValue<T extends Data = string> {
@@ -76,12 +79,59 @@ export interface PutOptions {
    * this option detaches the key from its previous lease.
    */
   lease?: string | undefined;
+  /** Deletes the key after this many seconds, unless it's written again. The key gets a lease of its own for that. */
+  ttl?: number | undefined;
+}
+
+/** Options for `store.transact`. */
+export interface TransactOptions {
+  /** The fence from `store.lock`. If that lock has been lost, nothing is written and the call throws LockLostError. */
+  fence?: Fence | undefined;
 }
 
 /** Options for `store.update`. */
-export interface UpdateOptions {
+export interface UpdateOptions extends TransactOptions {
   /** The ID of the lease to attach the key to if `update` creates it. This has no effect on an existing key. */
   lease?: string | undefined;
+  /** Deletes the key after this many seconds. A key that already has a lease or a `ttl` keeps its deadline. */
+  ttl?: number | undefined;
+}
+
+/** The reads and writes of one attempt at `store.transact`. */
+export interface Tx<T extends Data = string> {
+  /** Returns a key's value, or undefined if it doesn't exist. It sees one revision, plus the attempt's own writes. */
+  get(key: Data): Promise<T | undefined>;
+  /** Creates a key or replaces its value when the transaction commits. */
+  put(key: Data, value: Data, options?: PutOptions): void;
+  /** Deletes a key when the transaction commits. */
+  delete(key: Data): void;
+}
+
+/** Options for `store.lock`. */
+export interface LockOptions extends CallOptions {
+  /** For how many seconds a holder that has crashed or is cut off keeps the lock. */
+  ttl: number;
+}
+
+/** What `store.lock` gives its holder. */
+export interface Lock {
+  /** Is aborted with a LockLostError if the lock is lost, or with the reason of the `signal` option. */
+  signal: AbortSignal;
+  /** Pass this as the `fence` option of `transact` or `update`, or as a comparison in `txn`. */
+  fence: Fence;
+}
+
+/** A comparison that is true only while its holder has the lock. */
+export interface Fence {
+  key: string;
+  /** The fencing token, for other systems that you write to. Each holder's is higher than the previous one's. */
+  createRevision: number;
+}
+
+/** Options for `store.importSnapshot`. */
+export interface ImportOptions {
+  /** Replaces the contents of a store that has been written to. The default is false. */
+  replace?: boolean | undefined;
 }
 
 /** Options for `store.watch`. */
@@ -96,17 +146,25 @@ export interface WatchOptions extends CallOptions {
  * A condition on one key or on every key in a range. `is` defaults to "=". For a missing key, the version and revisions
  * count as 0, and any comparison of the value is false. Use the lease "0" to mean no lease.
  */
-export type Compare = { key: Keys; is?: "=" | "!=" | "<" | ">" | undefined } & (
-  | { value: Data }
-  | { version: number }
-  | { createRevision: number }
-  | { modRevision: number }
-  | { lease: string }
-);
+export type Compare = { key: Keys; is?: "=" | "!=" | "<" | ">" | undefined } & OneOf<{
+  value: Data;
+  version: number;
+  createRevision: number;
+  modRevision: number;
+  lease: string;
+}>;
+
+/** An object with exactly one of the fields. */
+type OneOf<Fields> = {
+  [Name in keyof Fields]: Pick<Fields, Name> & { [Other in Exclude<keyof Fields, Name>]?: never };
+}[keyof Fields];
 
 /** A step in a branch of a transaction. */
 export type Operation =
-  ({ get: Keys } & ListOptions) | ({ put: Data; value: Data } & PutOptions) | { delete: Keys } | Transaction;
+  | ({ get: Keys } & ListOptions)
+  | ({ put: Data; value: Data } & Pick<PutOptions, "lease">)
+  | { delete: Keys }
+  | Transaction;
 
 /** An atomic step that executes `success` if all comparisons hold, and `failure` otherwise. */
 export interface Transaction {

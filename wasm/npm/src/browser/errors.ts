@@ -49,9 +49,16 @@ export function startWorker(create: () => Worker): StartedWorker {
   }
 }
 
+/** Says why a download has failed, which browsers don't tell. They only know for sure when they are offline. */
+export function explainDownload(otherAdvice: string): string {
+  return navigator.onLine === false
+    ? "the network is down, and no service worker has saved the file"
+    : `the network or the server might be down; if not, ${otherAdvice}`;
+}
+
 function workerError({ message }: ErrorEvent): Error {
-  const reason =
-    message ?? `its script can't be loaded; check its URL and the Content Security Policy; ${BUNDLER_ADVICE}`;
+  const advice = `check its URL and the Content Security Policy; ${BUNDLER_ADVICE}`;
+  const reason = message ?? `its script can't be loaded: ${explainDownload(advice)}`;
   return new UnavailableError(`the store's worker has failed: ${reason}`);
 }
 

@@ -1,5 +1,5 @@
 import { UnavailableError } from "../errors.ts";
-import { BUNDLER_ADVICE } from "./errors.ts";
+import { BUNDLER_ADVICE, explainDownload } from "./errors.ts";
 
 const compiled = new Map<string, Promise<WebAssembly.Module>>();
 
@@ -20,7 +20,9 @@ export function loadModule(url: string | URL): Promise<WebAssembly.Module> {
 
 async function download(url: string): Promise<WebAssembly.Module> {
   const advice = `serve the package's modules/node.wasm there or pass its URL in the wasm option; ${BUNDLER_ADVICE}`;
-  const response = await fetch(url);
+  const response = await fetch(url).catch((cause) => {
+    throw new Error(`${explainDownload("check the page's Content Security Policy")} (${cause})`, { cause });
+  });
   if (!response.ok) throw new Error(`the server responded with status ${response.status}; ${advice}`);
   if (response.headers.get("content-type") === "application/wasm")
     return WebAssembly.compileStreaming(response);

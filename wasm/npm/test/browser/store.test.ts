@@ -89,6 +89,18 @@ describe("one tab", () => {
     expect(versions).toEqual([1, 1, 1, 2, 1, 1, 1, 1]);
   });
 
+  test.runIf(!isFirefox)("open blames the network if that is down, and works once it is back", async () => {
+    const page = await tab();
+    await page.setCacheEnabled(false);
+    await page.setOfflineMode(true);
+    for (const name of ["offline", null]) {
+      const error = await page.evaluate((name) => errorOf(castaway.open(name ?? undefined)), name);
+      expect(error).toMatch(/^UnavailableError: .*the network is down/);
+    }
+    await page.setOfflineMode(false);
+    expect(await page.evaluate(() => errorOf(castaway.open("offline")))).toBe("no error");
+  });
+
   test("open and destroy take effect in the order of their calls", async () => {
     const page = await tab("order");
     await put(page, "k", "v");
@@ -99,21 +111,26 @@ describe("one tab", () => {
     expect(count).toBe(0);
   });
 
-  test("on a disk that ignores case, names that differ only in case share one store", async () => {
-    const page = await tab();
+  test("on a disk that ignores case, names that differ only in case have their own stores", async () => {
+    const page = await tab("Notes"); // this one was created without regard for case
+    await put(page, "k", "old");
+    await reload(page);
     await page.evaluate(imitateMacDisk);
     const results = await page.evaluate(async () => {
-      const [a, b] = await Promise.all([castaway.open("Notes"), castaway.open("notes")]);
-      await a.put("k", "v");
-      const value = (await b.get("k"))?.value;
-      const { held = [] } = await navigator.locks.query();
-      const owners = held.map((lock) => lock.name).filter((name) => /notes\/owner/i.test(name ?? ""));
+      const read = async (name: string) => {
+        const db = await castaway.open(name);
+        return (await db.get("k").finally(db.close))?.value ?? "none";
+      };
+      for (const db of await Promise.all(["notes", "noTes"].map((name) => castaway.open(name)))) {
+        await db.update("k", (value = "new") => `${value}!`);
+      }
 
-      const ended = errorOf(a.watch("k").next());
       await castaway.destroy("NOTES");
-      return [value, owners, await ended];
+      const before = [await read("Notes"), await read("notes"), await read("noTes"), await read("NOTES")];
+      await castaway.destroy("Notes");
+      return [...before, await read("notes"), await read("Notes")];
     });
-    expect(results).toEqual(["v", ["castaway/Notes/owner"], "UnavailableError: the store was destroyed"]);
+    expect(results).toEqual(["old", "new!", "new!", "none", "new!", "none"]);
   });
 
   test("the first write to a named store asks for persistence, without waiting for the answer", async () => {

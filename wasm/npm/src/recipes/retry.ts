@@ -1,0 +1,33 @@
+// What the recipes share. They are built on the public methods of Store.
+import type { Client } from "../client.ts";
+import type { Decoding } from "../decode.ts";
+import { OutcomeUnknownError, UnavailableError } from "../errors.ts";
+import type { Store } from "../store.ts";
+import type { Data } from "../types.ts";
+
+/** A store, with the facts that its methods don't tell. */
+export interface Handle<T extends Data> {
+  store: Store<T>;
+  /** The same for all objects in this process that share the store. */
+  name: string;
+  decode: Decoding<T>;
+  client: Pick<Client, "ended" | "failure">;
+}
+
+/**
+ * Repeats a call that is harmless to repeat until it has a response, or the store has ended. It needs no pause, because
+ * a call only goes without a response after a timeout or a change of owner.
+ */
+export async function untilAnswered<Result>(
+  { client }: Pick<Handle<Data>, "client">,
+  call: () => Promise<Result>,
+): Promise<Result> {
+  for (;;) {
+    try {
+      return await call();
+    } catch (error) {
+      if (!(error instanceof UnavailableError || error instanceof OutcomeUnknownError)) throw error;
+      if (client.ended.aborted) throw client.ended.reason;
+    }
+  }
+}
