@@ -134,12 +134,12 @@ test("a downloaded store loads elsewhere, and replaces data only with permission
   await load(page, snapshot);
   await button(page, "Replace it").click();
   await expect(output(page)).toContainText("Loaded my.snapshot.");
-  await expect(keys(second)).toHaveAccessibleName(figure);
-  await expect(output(second)).toContainText("replaced it with a file");
+  const raised = "Keys by revision. color: red at revision 7, blue at revision 8";
+  await expect(keys(second)).toHaveAccessibleName(raised);
   await expectFitsWidth(page);
   await screenshot(page, "terminal-loaded-360");
   await page.reload();
-  await expect(keys(page)).toHaveAccessibleName(figure);
+  await expect(keys(page)).toHaveAccessibleName(raised);
 });
 
 test("the recipes, by mouse", async ({ page }) => {

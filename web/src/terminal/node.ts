@@ -82,16 +82,6 @@ async function connect(inMemory: boolean, listener: Listener): Promise<Omit<Node
   }
 }
 
-/** Throws if the node would refuse a snapshot. It tries the snapshot on a temporary node. */
-export async function checkSnapshot(snapshot: Uint8Array): Promise<void> {
-  const store = await Store.connect("", async (listener) => (await connect(true, listener)).connection);
-  try {
-    await store.importSnapshot(snapshot);
-  } finally {
-    await store.close();
-  }
-}
-
 /** Deletes the saved store. The connections of all tabs fail with an error that `wasErased` recognizes. */
 export const eraseNode = () => destroyShared(storeName);
 

@@ -51,10 +51,6 @@ export class Session {
   readonly guide = new Guide(this.draft);
   readonly snapshots = new Snapshots({
     store: () => this.#store(),
-    empty: async () => {
-      await this.#deleteStore();
-      await this.#open();
-    },
     notice: (text) => this.#notice(text),
   });
   /** The commands that were entered, oldest first. */
@@ -155,8 +151,11 @@ export class Session {
 
   /** Deletes all data, and begins again with an empty node. */
   async erase(): Promise<void> {
+    const inMemory = this.isScratch || this.storage.value?.saved === false;
+    this.#close();
+    this.guide.quit();
     try {
-      await this.#deleteStore();
+      if (!inMemory) await eraseNode();
     } catch (error) {
       this.problem.value = `The store couldn’t be erased: ${reasonOf(error)}.`;
       return;
@@ -165,13 +164,6 @@ export class Session {
     this.history.length = 0;
     this.#notice("The store has been erased.");
     await this.#open();
-  }
-
-  async #deleteStore(): Promise<void> {
-    const inMemory = this.isScratch || this.storage.value?.saved === false;
-    this.#close();
-    this.guide.quit();
-    if (!inMemory) await eraseNode();
   }
 
   #store(): Node["store"] {
@@ -235,7 +227,7 @@ export class Session {
 
   #fail(error: unknown): void {
     if (wasErased(error)) {
-      this.#notice("Another tab has erased the store or replaced it with a file.");
+      this.#notice("Another tab has erased the store.");
       void this.#open();
       return;
     }
