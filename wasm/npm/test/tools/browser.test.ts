@@ -1,12 +1,14 @@
 // Checks what docs/javascript/browser.md says about bundlers and React.
 import { execFileSync } from "node:child_process";
-import { cpSync, readFileSync, writeFileSync } from "node:fs";
+import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
 import path from "node:path";
 import type { Browser, Page } from "puppeteer-core";
+import { preview } from "vite";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { launch, newTab, prepare } from "../browser/browser.ts";
 import { Project, type Site } from "../browser/project.ts";
-import { repository } from "../install.ts";
+import { repository, testArchive } from "../install.ts";
 import { tools } from "./versions.ts";
 
 let browser: Browser;
@@ -122,4 +124,26 @@ test("under React's StrictMode, the guide's hook fails no write", async () => {
     });
   }
   expect(errors).toEqual([]);
+});
+
+test("the job queue builds as the guide says, and starts offline", async () => {
+  const root = mkdtempSync(path.join(tmpdir(), "castaway-jobs-"));
+  onTestFinished(() => rmSync(root, { recursive: true }));
+  cpSync(path.join(repository, "examples/job-queue"), root, { recursive: true });
+  for (const args of [
+    ["install", testArchive],
+    ["run", "build"],
+  ])
+    execFileSync("npm", args, { cwd: root });
+  const server = await preview({ root, configFile: false, preview: { port: 0, host: "127.0.0.1" } });
+
+  const page = await browser.newPage();
+  await page.goto(server.resolvedUrls?.local[0] ?? "");
+  await page.evaluate(() => navigator.serviceWorker.ready.then(() => {}));
+  await server.close();
+  await page.reload();
+  await page.waitForSelector("#role::-p-text(worker)");
+  await page.type("[name=text]", "sail\n");
+  await page.waitForSelector("#done ::-p-text(1. SAIL)");
+  await page.close();
 });
