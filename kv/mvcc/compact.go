@@ -48,7 +48,7 @@ func (s *Store) BumpRevision(n kv.Revision) error {
 
 // Follow raises all of the store's revisions by the same amount, so that it can replace a store that has reached the
 // revision last. No key has one of that store's revisions afterward, and its watchers find their history compacted.
-// The store must come straight from Restore, because it is changed in place.
+// The store must never have been cloned, and must have no memory to reclaim, because it is changed in place.
 func (s *Store) Follow(last kv.Revision) {
 	s.compacted = max(s.compacted, 1)
 	first := s.compacted

@@ -8,6 +8,7 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/auth"
 	"github.com/castaway-kv/castaway/kv/machine"
+	"github.com/castaway-kv/castaway/kv/mvcc"
 )
 
 // ErrNotNew is documented in package server.
@@ -47,11 +48,12 @@ func PrepareImport(state *machine.Machine, bump kv.Revision) error {
 // LoadExport reads and checks a state for Import. That may take long, so it can run beside any other call.
 func (c *Core) LoadExport(caller auth.Caller, r io.Reader) (*machine.Machine, error) {
 	state, err := machine.LoadExport(MachineConfig(c.identity.Member, c.config.ElectionTimeout), r)
-	if errors.Is(err, ErrUnknownVersion) {
-		return nil, say.Errorf("reading the export: %w", err)
+	if errors.Is(err, mvcc.ErrDamaged) { // its text would sound as if this store were damaged
+		return nil, say.Errorf("nothing was imported, because the file is incomplete, damaged, or not an export "+
+			"(a snapshot of etcd needs castaway restore)%.0w", err)
 	}
 	if err != nil {
-		return nil, say.Errorf("this is not a valid export (a snapshot of etcd needs castaway restore): %w", err)
+		return nil, say.Errorf("reading the export: %w", err)
 	}
 	if err := new(state.Auth()).RequireRoot(caller); err != nil {
 		return nil, say.Errorf("the export has authentication enabled, which would lock you out; "+

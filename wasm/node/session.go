@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/auth"
 	"github.com/castaway-kv/castaway/server/core"
 	"github.com/castaway-kv/castaway/server/hostdisk"
@@ -14,6 +15,9 @@ import (
 // lifecycleID is the ID of the two replies that no call asks for: that the node has opened, and that it has stopped.
 // Calls that have no reply when it stops get none.
 const lifecycleID = 0
+
+// lockPrefix begins the keys of wasm/npm/src/recipes/lock.ts.
+const lockPrefix = "castaway/lock/"
 
 // host is what a session needs from JavaScript. The bytes are only valid during a call.
 type host interface {
@@ -143,6 +147,8 @@ func (s *session) importSnapshot(id uint32, snapshot string, replace bool) {
 	case err != nil:
 		s.sendError(id, err, false)
 	case replace:
+		// The holders lose their locks anyway, and keys that nobody releases would block the next ones.
+		_, _ = state.Apply(0, kv.DeleteRangeRequest{Span: kv.Prefix(lockPrefix)}) // it can't fail
 		s.core.Replace(uint64(id), state)
 	default:
 		s.core.Import(uint64(id), state)

@@ -61,4 +61,5 @@ picker.onchange = async () => {
   report(`Restored ${file.name}.`);
 };
 
+for (const control of document.querySelectorAll("[disabled]")) control.removeAttribute("disabled");
 await Promise.all([show("todo"), show("done"), campaign()]);

@@ -28,7 +28,7 @@ export async function runJobs(db: Store, { signal, fence }: Lock): Promise<void>
       async (tx) => {
         const number = Number((await tx.get("finished")) ?? 0) + 1;
         tx.put("finished", String(number));
-        tx.put(job.key.replace("todo/", "done/"), `${number}. ${result}`);
+        tx.put(job.key.replace("todo/", "done/"), `${result} (number ${number})`);
         tx.delete(job.key);
       },
       { fence },

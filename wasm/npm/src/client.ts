@@ -178,7 +178,7 @@ export class Client {
       this.#connection.send(this.#newId(), encode.hold(reader, revision()).bytes);
     }
     if (this.#recentRead.expires > realEnvironment.Date.now()) {
-      const reader = newReaderId();
+      const reader = randomId();
       this.#connection.send(this.#newId(), encode.hold(reader, this.#recentRead.revision).bytes);
       realEnvironment.setTimeout(() => this.release(reader), SHORT_HOLD_MS);
     }
@@ -190,8 +190,8 @@ export class Client {
   }
 }
 
-/** Returns a random ID, because the readers in all tabs share one node. */
-export function newReaderId(): number {
+/** Returns 32 random bits, for an ID that must differ from those of the other tabs. */
+export function randomId(): number {
   const bytes = new Uint8Array(4);
   realEnvironment.crypto.getRandomValues(bytes);
   return new DataView(bytes.buffer).getUint32(0);

@@ -126,6 +126,7 @@ const writer = new Writer();
 
 function formatValue(value: unknown): string {
   if (typeof value === "string") return JSON.stringify(value.slice(0, 40));
+  if (value instanceof Promise) return "a promise";
   if (typeof value === "object" && value)
     return `an object with the fields {${Object.keys(value).slice(0, 5)}}`;
   return typeof value === "bigint" ? `${value}n` : String(value);
@@ -345,8 +346,7 @@ export const encode = {
   },
   compact: (revision: number) =>
     simpleRequest(false, RequestKind.compact, checkInteger("revision", revision, 1)),
-  // A second grant only leaves a lease that nobody knows, and that expires without deleting anything.
-  grant: (ttl: number) => simpleRequest(true, RequestKind.grant, 0, checkInteger("ttl", ttl, 1)),
+  grant: (ttl: number, id = 0n) => simpleRequest(false, RequestKind.grant, id, checkInteger("ttl", ttl, 1)),
   revoke: (id: string) => simpleRequest(false, RequestKind.revoke, BigInt(id)),
   keepAlive: (id: string) => simpleRequest(true, RequestKind.keepAlive, BigInt(id)),
   timeToLive: (id: string) => simpleRequest(true, RequestKind.timeToLive, BigInt(id), 1),
@@ -365,7 +365,8 @@ export const encode = {
   import(data: Uint8Array | ArrayBuffer, replace: boolean): Call {
     const isBuffer = Object.prototype.toString.call(data) === "[object ArrayBuffer]"; // of any realm
     const snapshot = isBuffer ? new Uint8Array(data) : data;
-    if (!isBytes(snapshot)) throw invalidArgument("snapshot", "a Uint8Array or an ArrayBuffer", snapshot);
+    if (!isBytes(snapshot))
+      throw invalidArgument("snapshot", "a Uint8Array, an ArrayBuffer, or a Blob", snapshot);
     // A snapshot is larger than the writer's buffer may become.
     const header = writer.begin(CallKind.import).integer(Number(replace)).integer(snapshot.length).finish();
     const bytes = new Uint8Array(header.length + snapshot.length);

@@ -1,6 +1,6 @@
 /// <reference lib="esnext.disposable" preserve="true" />
 import { bindDispose, bindMethods } from "./bind.ts";
-import { Client, newReaderId, throwIfAborted } from "./client.ts";
+import { Client, randomId, throwIfAborted } from "./client.ts";
 import type { Connect } from "./connection.ts";
 import { asBytes, asString, type Decoding, decodeError, decodeKeyValue, Reader } from "./decode.ts";
 import {
@@ -154,7 +154,7 @@ export class Store<T extends Data = string> {
     [start, end]: Span,
     { revision, keysOnly, signal }: IterateOptions & CallOptions,
   ): AsyncGenerator<KeyValue<T>, void, undefined> {
-    const reader = newReaderId();
+    const reader = randomId();
 
     // The read is wrapped in a transaction. For a plain read with a limit, the node would add a hold of its own, which
     // the end of this loop could not release.
@@ -194,12 +194,13 @@ export class Store<T extends Data = string> {
     return this.#read(call, await this.#call(call, options, PUT_FIELDS)).result() as PutResult;
   }
 
+  /** Chooses the lease's ID itself, because a put that waited for the grant could be overtaken by later writes. */
   async #putWithTtl(key: Data, value: Data, options: PutOptions & CallOptions): Promise<PutResult> {
-    checkFields("options", options, PUT_FIELDS);
     checkLeaseOptions(options);
-    const { ttl = 0, signal } = options;
-    const pair = [copyBytes("key", key), copyBytes("value", value)] as const;
-    return this.put(...pair, { lease: (await this.lease(ttl, { signal })).id, signal });
+    const id = (BigInt(randomId()) << 31n) ^ BigInt(randomId());
+    const calls = [encode.grant(options.ttl as number, id), encode.put(key, value, String(id))];
+    const [, reply] = await Promise.all(calls.map((call) => this.#send(call, options, PUT_FIELDS)));
+    return reply?.result() as PutResult;
   }
 
   /** Deletes a key, or every key in a range, in a single revision. */
@@ -221,7 +222,7 @@ export class Store<T extends Data = string> {
   /**
    * Runs `work` as a serializable transaction, and returns its result. If another writer changes a key that `work` has
    * read, its writes are discarded and it runs again, so it shouldn't have other effects. If it throws, nothing is
-   * written. It can read and write up to 127 keys each.
+   * written. It can read up to 128 keys (a fence counts as one), and write as many.
    *
    * The writes are never applied twice. If a lost response leaves it open whether they were applied once, the call
    * throws OutcomeUnknownError.
@@ -258,7 +259,7 @@ export class Store<T extends Data = string> {
    * same lock again waits for itself.
    *
    * A holder can lose the lock at any moment, for example while its tab is frozen. It should stop once its `signal` is
-   * aborted, and pass its `fence` to every write, since it might be too late to notice.
+   * aborted, and write with `transact`, `update`, or `txn` and its `fence`, since it might notice too late.
    *
    * @example
    * await store.lock("report", { ttl: 10 }, ({ fence }) => store.update("report", writeReport, { fence }));
@@ -335,7 +336,8 @@ export class Store<T extends Data = string> {
    * Atomically loads the result of `exportSnapshot`. If the snapshot is damaged or doesn't fit, the store stays as it is.
    *
    * A new store becomes an exact copy. Any other store needs `replace`, which raises all of the snapshot's revisions above
-   * the store's own. A comparison with an earlier revision then fails, and watches throw CompactedError.
+   * the store's own. A comparison with an earlier revision then fails, and watches throw CompactedError. Await the
+   * call before you write again, because it first has to read a Blob.
    */
   async importSnapshot(
     snapshot: Uint8Array | ArrayBuffer | Blob,
@@ -358,7 +360,7 @@ export class Store<T extends Data = string> {
   }
 
   /**
-   * Waits for the requests that have already been sent, then closes the store. An `update` or `transact` that hasn't
+   * Waits for the requests that have already been sent, then closes the store. A `lock`, `update`, or `transact` that hasn't
    * sent its write yet will fail. Watches end between revisions and might miss the latest ones. If the store had already failed,
    * `close` still releases it but throws the cause of the failure.
    *

@@ -39,11 +39,14 @@ export function sleep(milliseconds: number, signals: AbortSignal[]): Promise<voi
   });
 }
 
-/** Waits for `value`, but throws the signal's reason as soon as it is aborted. */
-export function unlessAborted<T>(value: T | Promise<T>, signal: AbortSignal | undefined): T | Promise<T> {
-  if (!signal) return value;
+/** Waits for `value`, but throws a signal's reason as soon as it is aborted. */
+export function unlessAborted<T>(
+  value: T | Promise<T>,
+  ...signals: (AbortSignal | undefined)[]
+): T | Promise<T> {
+  if (!signals.some(Boolean)) return value;
   return new Promise((resolve, reject) => {
-    const stop = onAbort([signal], reject);
+    const stop = onAbort(signals, reject);
     Promise.resolve(value).then(resolve, reject).finally(stop);
   });
 }

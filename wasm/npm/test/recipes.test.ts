@@ -240,6 +240,9 @@ describe("transact", () => {
       return tx;
     });
     expect(() => ended.put("late", "")).toThrow("has ended");
+    const hasty = db.transact((tx) => void [tx.put("half", ""), tx.get("other")]);
+    await expect(hasty).rejects.toThrow("wasn't awaited");
+    await expect(db.transact(() => expect.fail(), { signal: AbortSignal.abort("no") })).rejects.toBe("no");
     await expect(db.transact((tx) => Promise.reject(tx.delete("k") ?? "no"))).rejects.toBe("no");
     expect(await contents(db)).toBe("k=");
   });
@@ -273,7 +276,7 @@ describe("lock", () => {
 
   test("a key with a lease fails that test", async () => {
     const naive: Lock = async (db, work) => {
-      const lease = await db.lease(600);
+      const lease = await db.lease(600).catch(() => db.lease(600));
       for (;;) {
         const create = {
           compare: [{ key: "l", createRevision: 0 }],
@@ -321,6 +324,27 @@ describe("lock", () => {
       expect(await contents(db)).toBe("n=1");
     },
   );
+
+  test("a snapshot doesn't bring back a lock", async () => {
+    const [db] = await twoTabs();
+    const [backup, fence] = await db.lock(
+      "l",
+      { ttl: 600 },
+      async ({ fence }) => [await db.exportSnapshot(), fence] as const,
+    );
+    await db.importSnapshot(backup, { replace: true });
+    expect(await contents(db)).toBe("");
+    expect(await db.lock("l", { ttl: 600 }, (next) => next.fence.createRevision)).toBeGreaterThan(
+      fence.createRevision,
+    );
+  });
+
+  test("an abort ends the wait, even if its reason looks like a lost response", async () => {
+    const [db] = await twoTabs();
+    const signal = AbortSignal.abort(new castaway.UnavailableError("elsewhere"));
+    await expect(db.live({ prefix: "" }, { signal }).next()).rejects.toThrow("elsewhere");
+    await expect(db.lock("l", { ttl: 600, signal }, () => {})).rejects.toThrow("elsewhere");
+  });
 
   test("a holder that is cut off gives up by itself, and the next one gets the lock", async () => {
     const connect = await lossyNode();
@@ -391,6 +415,21 @@ test("ttl gives a key a lease, which later updates leave alone", async () => {
   await expect(db.put("k", "v", { ttl: 0 })).rejects.toThrow(TypeError);
   await expect(db.update("put", plusOne, { ttl: 1.5 })).rejects.toThrow(TypeError);
   expect(await db.leases()).toHaveLength(4);
+});
+
+test("a put with a ttl keeps its place among the writes, and a conflict leaves no lease", async () => {
+  const [db] = await twoTabs();
+  await Promise.all([
+    db.put("a", "1", { ttl: 60 }),
+    db.put("a", "2"),
+    db.put("b", "", { ttl: 60 }),
+    db.delete("b"),
+  ]);
+  const claim = () => db.transact(async (tx) => (await tx.get("c")) ?? tx.put("c", "3", { ttl: 60 }));
+  await Promise.all(Array.from({ length: 20 }, claim));
+  expect(await contents(db)).toBe("a=2 c=3");
+  expect(await db.leases()).toHaveLength(3);
+  await Promise.all([db.put("d", "", { ttl: 60 }), db.close()]);
 });
 
 test("await using revokes a lease", async () => {

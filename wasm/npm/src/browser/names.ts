@@ -20,7 +20,8 @@ export function findDirectory(name: string, { create }: { create: boolean }): Pr
 
   const directory = lastLookup.then(async () => {
     if (await storedSpelling(distinct, false)) return distinct; // the other store may have been destroyed since
-    return ((await storedSpelling(plain, create)) ?? plain) === plain ? plain : distinct;
+    if (!(await isTaken(plain, create))) return plain;
+    return (await storedSpelling(distinct, create)) ?? distinct;
   });
   lastLookup = directory;
   return directory;
@@ -38,11 +39,16 @@ export async function openDirectory(directory: string): Promise<FileSystemDirect
   });
 
   // The store might have been destroyed and recreated since the lookup, in which case we hold the wrong locks.
-  if (((await storedSpelling(directory, false)) ?? directory) !== directory)
+  if (await isTaken(directory))
     throw new UnavailableError(
       "another tab has just created a store whose name differs only in case: open this one again",
     );
   return handle;
+}
+
+/** Reports whether the disk would mistake a directory for that of another store. */
+export async function isTaken(directory: string, create = false): Promise<boolean> {
+  return ((await storedSpelling(directory, create)) ?? directory) !== directory;
 }
 
 /** Returns a directory's name on a disk that ignores case, or undefined if it's missing or the disk is of another kind. */

@@ -15,7 +15,7 @@ import {
 } from "./errors.ts";
 import { isMissing, storesDirectory, whenClosed } from "./handles.ts";
 import { holdLock } from "./locks.ts";
-import { findDirectory } from "./names.ts";
+import { findDirectory, isTaken } from "./names.ts";
 import {
   type Announcement,
   BatchWriter,
@@ -418,6 +418,7 @@ export async function destroyShared(name: string): Promise<void> {
   checkStorage();
   const names = storeNames(await findDirectory(name, { create: false }));
   const remove = async () => {
+    if (await isTaken(names.directory)) return; // since the lookup, which found no such store
     const stores = await storesDirectory();
     await whenClosed(() => stores.removeEntry(names.directory, { recursive: true }));
   };

@@ -18,7 +18,7 @@ export function live<T extends Data>(
     const unlink = onAbort([callerSignal], (reason) => stop.abort(reason));
     try {
       for (;;) {
-        const { kvs, revision } = await untilAnswered(handle, () => store.list(keys, { signal }));
+        const { kvs, revision } = await untilAnswered(handle, signal, () => store.list(keys, { signal }));
         yield kvs;
 
         const changes = store.bytes.watch(keys, { from: revision + 1, signal });

@@ -18,8 +18,9 @@ export async function lock<Result>(
 ): Promise<Result> {
   if (typeof name !== "string" || name === "" || !name.isWellFormed())
     throw invalidArgument("name", "a string that isn't empty", name);
+  if (typeof work !== "function")
+    throw invalidArgument("lock", "a function after the name and { ttl }", work);
   checkFields("options", options, ["ttl", "signal"]);
-  if (typeof work !== "function") throw invalidArgument("lock", "a function", work);
   const ttl = checkInteger("ttl", options.ttl, 1);
   const { signal } = options;
   const prefix = `castaway/lock/${encodeURIComponent(name)}/`;
@@ -27,9 +28,9 @@ export async function lock<Result>(
   // Every change wakes the whole queue, so the callers in one process join it one at a time.
   const turn = takeTurn(`${prefix} in ${handle.name}`);
   try {
-    await unlessAborted(turn.begun, signal);
+    await unlessAborted(turn.begun, signal, handle.client.ended);
     for (;;) {
-      const lease = await untilAnswered(handle, () => handle.store.lease(ttl, { signal }));
+      const lease = await untilAnswered(handle, signal, () => handle.store.lease(ttl, { signal }));
       const place = new Place(handle, prefix, lease, ttl, signal);
       try {
         const fence = await place.reachFront();
@@ -77,7 +78,7 @@ class Place {
     const key = this.#prefix + this.#lease.id;
     const join = () => this.#handle.store.put(key, "", { lease: this.#lease.id, signal });
     try {
-      await untilAnswered(this.#handle, join); // a second put keeps the key's createRevision
+      await untilAnswered(this.#handle, signal, join); // a second put keeps the key's createRevision
       return await new Promise<Fence>((resolve, reject) => {
         onAbort([signal], reject);
         this.#follow(key, resolve).catch((error) => this.#lose(error));
@@ -89,7 +90,7 @@ class Place {
     }
   }
 
-  /** Deletes the key. If the store doesn't respond, the lease expires soon anyway. */
+  /** Deletes the key. If the store fails to respond twice, that is left to the expiry of the lease. */
   async leave(): Promise<void> {
     this.#lose(new Error("it was released"));
     const revoke = () => this.#lease.revoke();
@@ -98,14 +99,14 @@ class Place {
       .catch(() => {});
   }
 
-  /** Reports when the key is the oldest, and throws once it is gone. A restore changes its createRevision. */
+  /** Reports when the key is the oldest, and throws once it is gone, even if a late put has brought it back. */
   async #follow(key: string, onFront: (fence: Fence) => void): Promise<never> {
     let token: number | undefined;
     for await (const queue of live(this.#handle, { prefix: this.#prefix }, this.lost)) {
       const createRevision = queue.find((other) => other.lease === this.#lease.id)?.createRevision;
       token ??= createRevision;
       if (!createRevision || createRevision !== token)
-        throw new LeaseNotFoundError("its lease has ended, or a snapshot has replaced the store");
+        throw new LeaseNotFoundError("its lease has ended, or its key was deleted, as a restore does");
       if (queue.every((other) => other.createRevision >= createRevision)) onFront({ key, createRevision });
     }
     throw this.#handle.client.ended.reason;
@@ -118,7 +119,7 @@ class Place {
       const expire = () => this.#lose(new LeaseNotFoundError("its lease wasn't renewed in time"));
       const deadline = realEnvironment.setTimeout(expire, (2 * lifeMs) / 3);
       try {
-        await untilAnswered(this.#handle, () => this.#lease.keepAlive({ signal }));
+        await untilAnswered(this.#handle, signal, () => this.#lease.keepAlive({ signal }));
       } finally {
         realEnvironment.clearTimeout(deadline as never);
       }

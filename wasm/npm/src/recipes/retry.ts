@@ -1,5 +1,5 @@
 // What the recipes share. They are built on the public methods of Store.
-import type { Client } from "../client.ts";
+import { type Client, throwIfAborted } from "../client.ts";
 import type { Decoding } from "../decode.ts";
 import { OutcomeUnknownError, UnavailableError } from "../errors.ts";
 import type { Store } from "../store.ts";
@@ -15,11 +15,12 @@ export interface Handle<T extends Data> {
 }
 
 /**
- * Repeats a call that is harmless to repeat until it has a response, or the store has ended. It needs no pause, because
+ * Repeats a call that is harmless to repeat until it has a response, or the store or the signal has ended it. It needs no pause, because
  * a call only goes without a response after a timeout or a change of owner.
  */
 export async function untilAnswered<Result>(
   { client }: Pick<Handle<Data>, "client">,
+  signal: AbortSignal | undefined,
   call: () => Promise<Result>,
 ): Promise<Result> {
   for (;;) {
@@ -27,7 +28,8 @@ export async function untilAnswered<Result>(
       return await call();
     } catch (error) {
       if (!(error instanceof UnavailableError || error instanceof OutcomeUnknownError)) throw error;
-      if (client.ended.aborted) throw client.ended.reason;
+      throwIfAborted(signal);
+      throwIfAborted(client.ended);
     }
   }
 }

@@ -1,6 +1,8 @@
 // Optimistic transactions, like etcd's STM: read at one revision, then write unless any of those keys has changed.
+import { throwIfAborted } from "../client.ts";
 import { checkFields, checkLeaseOptions, copyBytes, invalidArgument } from "../encode.ts";
-import { CompactedError, LockLostError, OutcomeUnknownError } from "../errors.ts";
+import { CompactedError, InvalidRequestError, LockLostError, OutcomeUnknownError } from "../errors.ts";
+import type { Lease } from "../lease.ts";
 import { takeTurn, withTurnTimeout } from "../turns.ts";
 import type {
   CallOptions,
@@ -19,6 +21,9 @@ import type {
 } from "../types.ts";
 import { unlessAborted } from "../waits.ts";
 import type { Handle } from "./retry.ts";
+
+/** As kv.MaxTxnOps. */
+const MAX_KEYS = 128;
 
 type Options = TransactOptions & CallOptions;
 
@@ -69,6 +74,7 @@ async function commitWithRetries<T extends Data, Value>(
     const turn = contendedKey === undefined ? undefined : takeTurn(`${contendedKey} in ${handle.name}`);
     try {
       if (turn?.begun) await unlessAborted(turn.begun, signal);
+      throwIfAborted(signal);
       const running = unlessAborted(work(attempt), signal);
       const value = await (turn ? withTurnTimeout(turn, retries, running) : running);
       const revision = await attempt.commit(fence);
@@ -103,6 +109,7 @@ class Attempt<T extends Data> {
   /** Whether its revision has been discarded while it was reading. */
   isOutdated = false;
   hasEnded = false;
+  #pendingGets = 0;
   readonly #handle: Handle<T>;
   readonly #signal: AbortSignal | undefined;
   /** The first read, which chooses the revision for the others. */
@@ -117,8 +124,12 @@ class Attempt<T extends Data> {
     return {
       get: async (name) => {
         const key = copyBytes("key", name);
-        const value = (this.#writes.get(idOf(key)) ?? (await this.read(key)))?.value;
-        return value && this.#handle.decode(value);
+        let pair: Write | undefined = this.#writes.get(idOf(key));
+        if (!pair) {
+          this.#pendingGets++;
+          pair = await this.read(key).finally(() => this.#pendingGets--);
+        }
+        return pair?.value && this.#handle.decode(pair.value);
       },
       put: (key, value, options = {}) => {
         checkFields("options", options, ["lease", "ttl"]);
@@ -156,18 +167,27 @@ class Attempt<T extends Data> {
   async commit(fence: Fence | undefined): Promise<number | undefined> {
     this.hasEnded = true;
     if (this.isOutdated) return undefined;
+    if (this.#pendingGets > 0) throw new TypeError("a tx.get wasn't awaited, so nothing was written");
     if (this.#writes.size === 0 && !fence) return 0; // its reads come from a single revision
 
-    const compare: Compare[] = [...this.reads.values()];
+    const compare: Compare[] = [...(fence ? [fence] : []), ...this.reads.values()];
+    if (Math.max(compare.length, this.#writes.size) > MAX_KEYS)
+      throw new InvalidRequestError(
+        `a transaction can read ${MAX_KEYS} keys and write ${MAX_KEYS}: split it up`,
+      );
+
     const success: Operation[] = [];
+    const leases: Lease<T>[] = [];
     for (const { key, value, lease, ttl } of this.#writes.values()) {
-      const granted = ttl && (await this.#handle.store.lease(ttl, { signal: this.#signal }));
-      success.push(value ? { put: key, value, lease: granted ? granted.id : lease } : { delete: key });
+      if (ttl) leases.push(await this.#handle.store.lease(ttl, { signal: this.#signal }));
+      success.push(value ? { put: key, value, lease: ttl ? leases.at(-1)?.id : lease } : { delete: key });
     }
 
     const failure = fence ? [{ get: fence.key }] : [];
-    const result = await this.#send({ compare: fence ? [fence, ...compare] : compare, success, failure });
+    const result = await this.#send({ compare, success, failure });
     if (result.succeeded) return result.revision;
+
+    await Promise.allSettled(leases.map((lease) => lease.revoke()));
     if (fence && firstPair(result)?.createRevision !== fence.createRevision)
       throw new LockLostError("the lock is no longer held, so nothing was written");
     return undefined;

@@ -83,9 +83,9 @@ test("three tabs finish each job once", { timeout: (1 + rounds) * 3 * stepTimeou
     for (const tab of tabs) {
       const list = async (pattern: RegExp) =>
         (await texts(tab, "#done li")).map((t) => t.match(pattern)?.[0]).sort();
-      await expect.poll(() => list(/JOB.*/)).toEqual(jobs.map((job) => job.toUpperCase()).sort());
+      await expect.poll(() => list(/JOB \d+/)).toEqual(jobs.map((job) => job.toUpperCase()).sort());
       await expect.poll(() => texts(tab, "#todo li")).toEqual([]);
-      expect(await list(/\d+/)).toEqual(jobs.map((_, i) => String(i + 1)).sort());
+      expect(await list(/(?<=number )\d+/)).toEqual(jobs.map((_, i) => String(i + 1)).sort());
     }
   }
 
@@ -120,7 +120,7 @@ test("three tabs finish each job once", { timeout: (1 + rounds) * 3 * stepTimeou
       await freeze(tabs[roles.findIndex(([role]) => role?.includes("worker"))] ?? (tabs[0] as Page));
     },
     async restore(owner, other) {
-      const shown = async () => (await texts(other, "li")).map((t) => t.match(/job.*/i)?.[0].toLowerCase());
+      const shown = async () => (await texts(other, "li")).map((t) => t.match(/job \d+/i)?.[0].toLowerCase());
       await expect.poll(shown).toEqual(expect.arrayContaining(jobs));
       const [file, saved] = [await download(owner), [...jobs]];
       await add(other);

@@ -126,6 +126,8 @@ describe("one tab", () => {
       }
 
       await castaway.destroy("NOTES");
+      const [, fresh] = await Promise.all([castaway.destroy("Fresh"), castaway.open("fresh")]);
+      await fresh.put("k", "v");
       const before = [await read("Notes"), await read("notes"), await read("noTes"), await read("NOTES")];
       await castaway.destroy("Notes");
       return [...before, await read("notes"), await read("Notes")];

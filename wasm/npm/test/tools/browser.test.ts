@@ -144,6 +144,6 @@ test("the job queue builds as the guide says, and starts offline", async () => {
   await page.reload();
   await page.waitForSelector("#role::-p-text(worker)");
   await page.type("[name=text]", "sail\n");
-  await page.waitForSelector("#done ::-p-text(1. SAIL)");
+  await page.waitForSelector("#done ::-p-text(SAIL)");
   await page.close();
 });
