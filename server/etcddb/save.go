@@ -22,7 +22,7 @@ const (
 	// partBytes is how much of a snapshot is sent at once, as in etcd.
 	partBytes = 32 << 10
 	// maxBatchBytes bounds a transaction, which bbolt keeps in memory.
-	maxBatchBytes = 4 << 20
+	maxBatchBytes = 1 << 20
 )
 
 // Save streams a snapshot of state in parts, each with the number of database bytes that remain. The checksum is the
@@ -41,6 +41,7 @@ func Save(
 
 	db, err := bbolt.Open(file.Name(), 0, &bbolt.Options{
 		NoSync: true, NoGrowSync: true, OpenFile: func(string, int, os.FileMode) (*os.File, error) { return file, nil },
+		InitialMmapSize: int(min(2*state.Size(), 1<<30)), // each larger mapping copies the transaction's records
 	})
 	if err != nil {
 		return tempFileError(dir, err)

@@ -2,6 +2,7 @@ package main
 
 import (
 	"errors"
+	"slices"
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/replica"
@@ -13,7 +14,15 @@ import (
 const maxKeptBuffer = 1 << 20
 
 func (s *session) send(id uint32, r nodewire.Reply) {
-	message := nodewire.AppendReply(s.output[:0], r)
+	// Growing the buffer step by step would copy a long range five times.
+	const maxPairOverhead = 48
+	size := 0
+	page, _ := r.Response.(kv.RangeResponse)
+	for i := range page.KVs {
+		size += len(page.KVs[i].Key) + len(page.KVs[i].Value) + maxPairOverhead
+	}
+
+	message := nodewire.AppendReply(slices.Grow(s.output[:0], size), r)
 	s.host.reply(id, message)
 	if cap(message) <= maxKeptBuffer {
 		s.output = message
