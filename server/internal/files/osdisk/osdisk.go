@@ -87,9 +87,8 @@ func (Disk) OpenWriter(path string, isNew bool) (files.Writer, error) {
 
 type writer struct{ *os.File }
 
-func (writer) Require(h files.Held) error { return h.Check(Disk{}) }
-func (writer) Flush() error               { return nil }
-func (w writer) SyncAndClose() error      { return errors.Join(w.File.Sync(), w.Close()) }
+func (writer) Flush() error          { return nil }
+func (w writer) SyncAndClose() error { return errors.Join(w.File.Sync(), w.Close()) }
 
 func (Disk) Mkdir(path string, mode fs.FileMode) error { return os.Mkdir(path, mode) }
 func (Disk) Rename(from, to string) error              { return os.Rename(from, to) }

@@ -11,3 +11,5 @@ func (Disk) Reserve(string, int64) {}
 
 // Allocate does nothing, because it only helps together with fdatasync.
 func (writer) Allocate(int64) {}
+
+func (writer) Require(h files.Held) error { return h.Check(Disk{}) }

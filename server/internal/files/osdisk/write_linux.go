@@ -4,6 +4,8 @@ import (
 	"os"
 	"syscall"
 
+	"golang.org/x/sys/unix"
+
 	"github.com/castaway-kv/castaway/server/internal/files"
 )
 
@@ -34,4 +36,15 @@ func (w writer) Sync() error {
 			return os.NewSyscallError("fdatasync "+w.Name(), err)
 		}
 	}
+}
+
+// Require doesn't ask for the file's times unless something is wrong. The next write would have to update them, which
+// slows a commit down by a tenth.
+func (writer) Require(h files.Held) error {
+	var s unix.Statx_t
+	err := unix.Statx(unix.AT_FDCWD, h.Path, 0, unix.STATX_INO, &s)
+	if err == nil && h.ID == [2]uint64{unix.Mkdev(s.Dev_major, s.Dev_minor), s.Ino} {
+		return nil
+	}
+	return h.Check(Disk{})
 }
