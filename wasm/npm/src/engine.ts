@@ -121,6 +121,7 @@ export class Engine implements Connection {
       // Go grows the memory in small steps, and V8 collects all its garbage after nearly every one.
       const heapBytes = Math.min(Math.max(MIN_HEAP_BYTES, 3 * (this.#setup.fileBytes ?? 0)), 1 << 30);
       system.memory.grow(Math.ceil(heapBytes / PAGE_BYTES));
+      await new Promise<void>(nextTurn); // each of the two steps can take much of a page's time slice
       if (this.#state === "running") this.#go._initialize();
     } catch (cause) {
       throw new UnavailableError(`the WebAssembly module can't be started: ${cause}`, { cause });

@@ -92,7 +92,8 @@ export class PageNode {
   }
 
   async #start(module: Promise<WebAssembly.Module>): Promise<void> {
-    const compiled = await module;
+    // Starting Go's runtime blocks the page, which a store that is too large for it must not pay for.
+    const [compiled] = await Promise.all([module, this.#filesAllowed.promise]);
     try {
       await this.#engine.load(compiled);
     } catch {
@@ -101,7 +102,6 @@ export class PageNode {
       return;
     }
 
-    await this.#filesAllowed.promise;
     if (this.#state === "ended") return;
     this.#hasFiles = true;
     await this.#engine.open();

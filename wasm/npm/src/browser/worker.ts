@@ -43,7 +43,12 @@ let serving: { client: string; owner: Owner; node: Connection } | undefined;
 
 type Files = Awaited<ReturnType<typeof openFileSystem>>;
 
-const post = (message: FromWorker) => postMessage(message);
+/** Copying a large batch would block the page, but transferring a small one takes longer than copying it. */
+function post(message: FromWorker): void {
+  if (message.type === "batch" && message.messages.length > 1 << 16)
+    postMessage(message, { transfer: [message.messages.buffer] });
+  else postMessage(message);
+}
 
 addEventListener("message", ({ data }: MessageEvent<ToWorker>) => {
   if (data.type === "disk") operate(data).catch(stop);
