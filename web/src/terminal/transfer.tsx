@@ -44,7 +44,11 @@ export function ReplaceDialog({ snapshots }: { snapshots: Snapshots }) {
           <button type="submit" autofocus>
             Keep it
           </button>
-          <button type="submit" class="danger" onClick={() => offered && void snapshots.load(offered, { replace: true })}>
+          <button
+            type="submit"
+            class="danger"
+            onClick={() => offered && void snapshots.load(offered, { replace: true })}
+          >
             Replace it
           </button>
         </div>
