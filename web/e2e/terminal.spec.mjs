@@ -134,7 +134,7 @@ test("a downloaded store loads elsewhere, and replaces data only with permission
   await load(page, snapshot);
   await button(page, "Replace it").click();
   await expect(output(page)).toContainText("Loaded my.snapshot.");
-  const raised = "Keys by revision. color: red at revision 7, blue at revision 8";
+  const raised = "Keys by revision. color: red at revision 7, blue at revision 8. Compacted at revision 6";
   await expect(keys(second)).toHaveAccessibleName(raised);
   await expectFitsWidth(page);
   await screenshot(page, "terminal-loaded-360");
