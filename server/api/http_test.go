@@ -214,6 +214,9 @@ func withWebSocket(t *testing.T, c Config, test func(f *fixture, conn *websocket
 		conn, _ := f.listen(nil).webSocket("ws://localhost/v3/watch", "")
 		defer conn.CloseNow() //nolint:errcheck // the test may have closed it
 		conn.SetReadLimit(-1)
+		// net/http interrupts its read with a deadline when it hands the connection over. If a message ended that read
+		// first, bufconn could apply the deadline to a later one.
+		synctest.Wait()
 		expect := func(fragment string) {
 			t.Helper()
 			_, message, err := conn.Read(f.ctx)
