@@ -133,9 +133,8 @@ test("a repaired store reports its revisions exactly, and rejects outdated ones"
     expect([(await swap(lost)).succeeded, (await swap(revision)).succeeded]).toEqual([false, true]);
     expect((await store.get("k", { revision }))?.value).toBe("new");
     expect((await store.watch("k", { from: revision + 1 }).next()).value?.modRevision).toBe(revision + 1);
-    await expect(store.watch("k", { from: lost + 1 }).next()).rejects.toMatchObject({
-      compactedRevision: (await store.status()).compactedRevision,
-    });
+    const { compactedRevision } = await store.status();
+    await expect(store.watch("k", { from: lost + 1 }).next()).rejects.toMatchObject({ compactedRevision });
     await store.close();
   }
 });
