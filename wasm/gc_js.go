@@ -27,6 +27,23 @@ func collectRarely() {
 	debug.SetMemoryLimit(256 << 20)
 }
 
+// collectIfDue collects garbage if the next command would probably have to. With a long run, that takes five times as
+// long as rewinding, so it is better done while the visitor is looking at the last response.
+func collectIfDue() {
+	sizes := []metrics.Sample{
+		{Name: "/gc/heap/live:bytes"},
+		{Name: "/memory/classes/heap/objects:bytes"},
+		{Name: "/gc/heap/goal:bytes"},
+	}
+	metrics.Read(sizes)
+	live, used, goal := sizes[0].Value.Uint64(), sizes[1].Value.Uint64(), sizes[2].Value.Uint64()
+
+	// The runtime starts a collection no sooner than 70% of the way from the live heap to the goal.
+	if used > live+(goal-live)*55/100 {
+		runtime.GC()
+	}
+}
+
 // gcSentinel is an unreachable object whose finalizer signals that a collection has finished.
 type gcSentinel struct{ _ [32]byte }
 

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"syscall/js"
+	"time"
 
 	"github.com/castaway-kv/castaway/wasm/internal/manyruns"
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
@@ -48,7 +49,11 @@ func startLab() service {
 		if problem := decode(command, &c); problem != nil {
 			return delta.Encode(&protocol.Frame{Result: protocol.Result{Problem: problem}})
 		}
-		return delta.Encode(new(s.DoAndRecover(c)))
+		frame := s.DoAndRecover(c)
+		if awaitsVisitor := c.Kind != protocol.CmdPlay && !frame.Result.IsPending; awaitsVisitor {
+			time.AfterFunc(time.Millisecond, collectIfDue) // once the response is on its way
+		}
+		return delta.Encode(&frame)
 	}
 }
 

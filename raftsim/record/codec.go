@@ -9,7 +9,7 @@ import (
 type (
 	opCodec       = blockCodec[Op, opLayout]
 	appliedCodec  = blockCodec[appliedEntry, appliedLayout]
-	effectCodec   = blockCodec[int32, opIndexLayout]
+	indexCodec    = blockCodec[int32, indexLayout]
 	endCodec      = blockCodec[End, endLayout]
 	expiryCodec   = blockCodec[LeaseExpiry, expiryLayout]
 	streamCodec   = blockCodec[WatchStream, streamLayout]
@@ -101,9 +101,9 @@ func (appliedLayout) code(c *codec.Coder, a, previous *appliedEntry) {
 	}
 }
 
-type opIndexLayout struct{}
+type indexLayout struct{}
 
-func (opIndexLayout) code(c *codec.Coder, op, previous *int32) { c.Delta(op, *previous) }
+func (indexLayout) code(c *codec.Coder, op, previous *int32) { c.Delta(op, *previous) }
 
 type endLayout struct{}
 

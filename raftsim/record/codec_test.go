@@ -61,7 +61,7 @@ func anyOp() *rapid.Generator[Op] {
 }
 
 func TestCodecs(t *testing.T) {
-	rapid.Check(t, roundTrips(effectCodec{}, rapid.Int32()))
+	rapid.Check(t, roundTrips(indexCodec{}, rapid.Int32()))
 	rapid.Check(t, roundTrips(endCodec{}, rapid.Make[End]()))
 	rapid.Check(t, roundTrips(expiryCodec{}, rapid.Make[LeaseExpiry]()))
 	rapid.Check(t, roundTrips(streamCodec{}, rapid.Make[WatchStream]()))

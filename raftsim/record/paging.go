@@ -25,6 +25,7 @@ func (l *Log) PageOut(store Store, clients int) {
 
 	l.ops.PageOut(store, l.ops.Len()-l.firstInFlight)
 	l.applied.PageOut(store, 0)
+	l.clients.PageOut(store, 0)
 	l.effects.PageOut(store, recentRecords)
 	l.ends.PageOut(store, recentRecords)
 	l.expiries.PageOut(store, recentRecords)

@@ -244,12 +244,10 @@ func (r *Recorder) describeAppend(f *flight, request *raft.AppendEntries) Messag
 	isNewLeader := f.to.Leader == 0 || f.to.Term != request.Term
 
 	switch entries := request.Entries; {
+	case len(entries) > 0 && r.Shows(Logs):
+		return Message{Label: formatEntries(entries), Details: details, Tone: ToneEntry}
 	case len(entries) > 0:
-		label := FormatEntry(&entries[len(entries)-1])
-		if r.Shows(Logs) {
-			label = formatEntries(entries)
-		}
-		return Message{Label: label, Details: details, Tone: ToneEntry}
+		return Message{Label: FormatEntry(&entries[len(entries)-1]), Details: details, Tone: ToneEntry}
 	case r.showsHeartbeats && f.fate == delivered:
 		return Message{Label: "heartbeat", Details: details, Tone: ToneEntry}
 	case r.Shows(Reads) && (f.from.Reads > 0 || r.state(f.from.ID).Reads > 0): // before or after this step
