@@ -83,7 +83,7 @@ func (c faultComparison) check(t *testing.T) {
 
 		var runs []experiment.Run
 		for seed := range depth.Seeds(1, c.seeds) {
-			r := experiment.Execute(v.Scenario, seed+1)
+			r := experiment.Execute(v.Scenario, experiment.PeriodOf(v.Scenario), seed+1)
 			if r.Failure != "" || len(r.Gaps) > 0 {
 				t.Fatalf("%s: the run has failed or missed an action: %+v", v.Name, r)
 			}

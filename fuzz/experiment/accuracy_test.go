@@ -139,7 +139,7 @@ func TestAccuracyScenariosHaveUnevenLogs(t *testing.T) {
 	for _, name := range []string{"round-trip", "disks", "sync"} {
 		for _, v := range readVariants(t, name) {
 			w := newSeededWorld(t, v.Scenario, 1)
-			w.RunUntil(experiment.Start(v.Scenario))
+			w.RunUntil(experiment.PeriodOf(v.Scenario).Start)
 			shortest := w.Member(2).Last.Index
 			for i, id := range w.MemberIDs()[1:] {
 				if m := w.Member(id); m.Leader != 1 || m.Last.Index != shortest+raft.Index(i) {
@@ -208,7 +208,7 @@ func runElections(t *testing.T, v scenario.Variant, seeds uint64) (runs []experi
 		runs = append(runs, experiment.Run{Seed: seed, Values: values})
 	}
 
-	whole := experiment.Execute(v.Scenario, 1)
+	whole := experiment.Execute(v.Scenario, experiment.PeriodOf(v.Scenario), 1)
 	for _, m := range []experiment.Measure{experiment.NoLeader, experiment.Terms} {
 		if got, want := runs[0].Values[m], whole.Values[m]; got != want {
 			t.Errorf("%s: %v is %v, but %v in castaway run", v.Name, m, got, want)
@@ -222,7 +222,7 @@ func runElections(t *testing.T, v scenario.Variant, seeds uint64) (runs []experi
 // measureElection is a cheap experiment.Execute. It skips the checker, and ends the run once all running members follow
 // a new leader, because the scenarios have no later faults.
 func measureElection(w *raftsim.World, s *scenario.Scenario) [experiment.NumMeasures]experiment.Value {
-	meter := experiment.NewMeter(s)
+	meter := experiment.NewMeter(experiment.PeriodOf(s))
 	isCrash := func(e trace.Event) bool { return e.Kind == trace.MemberCrashed }
 	for hasCrashed := false; w.HasStepBy(s.Length()); {
 		w.Step()

@@ -29,7 +29,9 @@ func BenchmarkSeed(b *testing.B) {
 			})
 		}
 
-		loop("measured", func(s *scenario.Scenario, seed uint64) bool { return Execute(s, seed).Failure == "" })
+		loop("measured", func(s *scenario.Scenario, seed uint64) bool {
+			return Execute(s, PeriodOf(s), seed).Failure == ""
+		})
 		loop("plain", func(s *scenario.Scenario, seed uint64) bool {
 			r, err := fuzz.RunScenario(s.WithSeed(seed), scenario.Options{})
 			return err == nil && r.OK()

@@ -29,7 +29,7 @@ const (
 	TailLatency
 	// Lag is the largest number of committed entries that a running member lacked on its disk.
 	Lag
-	// Outage is the longest of the periods that add up to Downtime, from [OutageStart] on.
+	// Outage is the longest of the periods that add up to Downtime, from [Period.OutageStart] on.
 	Outage
 	NumMeasures
 )

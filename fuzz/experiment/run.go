@@ -8,7 +8,6 @@ import (
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
-	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/check"
 	"github.com/castaway-kv/castaway/raftsim/record"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
@@ -33,33 +32,9 @@ type Run struct {
 	Values [NumMeasures]Value
 }
 
-// Start returns the time from which runs of s are measured.
-func Start(s *scenario.Scenario) unit.Time {
-	if marks := s.Marks(); len(marks) > 0 {
-		return marks[0].At
-	}
-	return 0
-}
-
-// OutageStart returns the time from which [Outage] is measured: the first mark, or else the first action. A timeout at
-// the very start isn't one, because it only picks the first leader.
-func OutageStart(s *scenario.Scenario) unit.Time {
-	var times []unit.Time
-	for _, x := range s.Config().Schedule {
-		if _, isTimeout := x.Action.(action.Timeout); !isTimeout || x.At > 0 {
-			times = append(times, x.At)
-		}
-	}
-
-	if len(s.Marks()) > 0 || len(times) == 0 {
-		return Start(s)
-	}
-	return slices.Min(times)
-}
-
 // Execute runs s with a seed. It checks Raft's properties, the history and the expectations, but omits the tests of
 // Castaway itself that fuzz.RunScenario adds, which would take most of the time. It is safe for concurrent use.
-func Execute(s *scenario.Scenario, seed uint64) (r Run) {
+func Execute(s *scenario.Scenario, p Period, seed uint64) (r Run) {
 	// A panic is the failure of one seed, whose single run then shows the stack.
 	defer func() {
 		if recover() != nil {
@@ -67,7 +42,7 @@ func Execute(s *scenario.Scenario, seed uint64) (r Run) {
 		}
 	}()
 
-	m := NewMeter(s)
+	m := NewMeter(p)
 	result, err := scenario.Run(s.WithSeed(seed), scenario.Options{AfterStep: m.AfterStep})
 	if err != nil {
 		return Run{Seed: seed, Status: check.Failed, Failure: err.Error()}
@@ -105,9 +80,9 @@ type Meter struct {
 	tenures           []raftsim.Tenure
 }
 
-// NewMeter returns a meter for a run of s.
-func NewMeter(s *scenario.Scenario) *Meter {
-	return &Meter{start: Start(s), outageStart: OutageStart(s), noLeader: gaps{since: Start(s)}}
+// NewMeter returns a meter for one run.
+func NewMeter(p Period) *Meter {
+	return &Meter{start: p.Start, outageStart: p.OutageStart, noLeader: gaps{since: p.Start}}
 }
 
 // AfterStep must be called after each step of the run.

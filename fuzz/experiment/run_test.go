@@ -32,7 +32,7 @@ func execute(t *testing.T, actions string) Run {
 	if actions != "" {
 		text += "at " + strings.ReplaceAll(actions, "; ", "\nat ")
 	}
-	return Execute(mustParse(t, text), 1)
+	return executeFirst(mustParse(t, text))
 }
 
 func TestMeasures(t *testing.T) {
@@ -131,7 +131,7 @@ func TestSlowDiskAtLeader(t *testing.T) {
 		"at 1s mark m\nat 1s disk %s slow %d\nrun 4s"
 	for _, fsync := range []int64{50, 99, 101, 300} {
 		latency := func(member string) int64 {
-			return Execute(mustParse(t, fmt.Sprintf(cluster, member, fsync)), 1).Values[Latency].N / million
+			return executeFirst(mustParse(t, fmt.Sprintf(cluster, member, fsync))).Values[Latency].N / million
 		}
 		if leader, follower := latency("S1"), latency("S3"); leader < 3*fsync/2 || leader > 2*fsync || follower > 5 {
 			t.Errorf("with an fsync of %d ms at the leader, a write takes %d ms; at a follower, %d ms", fsync, leader, follower)
@@ -143,7 +143,30 @@ func TestSlowDiskAtLeader(t *testing.T) {
 func TestLagAfterOutage(t *testing.T) {
 	const text = "castaway 1\nsnapshots every 10 keep 0\nnetwork latency 1ms\ndisk write 1us sync 1us\n" +
 		"client A register r writes 100% think 6ms endpoint S1\nat 0s timeout S1\nat 2s crash S3\nat 2.5s restart\nrun 3s"
-	if lag := Execute(mustParse(t, text), 1).Values[Lag].N / million; lag < 50 || lag > 53 {
+	if lag := executeFirst(mustParse(t, text)).Values[Lag].N / million; lag < 50 || lag > 53 {
 		t.Errorf("the lag is %d, want about 50", lag)
+	}
+}
+
+func executeFirst(s *scenario.Scenario) Run { return Execute(s, PeriodOf(s), 1) }
+
+// A variant that changes nothing must measure the same, wherever it puts its harmless line.
+func TestVariantsShareTheirPeriod(t *testing.T) {
+	const base = "castaway 1\nmembers 3\nat 1s client you put k 1\nrun 2s\nvariant plain\nvariant other\nwith "
+	for _, change := range []string{"at 0s link S2 | S3 drop 0%", "at 0s mark early", "at 1.5s mark late"} {
+		s := mustParse(t, base+change)
+		variants, err := s.Variants()
+		if err != nil {
+			t.Fatal(err)
+		}
+		plain, other := Execute(variants[0].Scenario, PeriodOf(s), 1), Execute(variants[1].Scenario, PeriodOf(s), 1)
+		for _, m := range []Measure{Outage, Downtime, LeaderChanges} {
+			if plain.Values[m] != other.Values[m] {
+				t.Errorf("with %s: %v is %v instead of %v", change, m, other.Values[m], plain.Values[m])
+			}
+		}
+		if hasElection := !strings.Contains(change, "late"); hasElection != (plain.Values[Outage].N > 0) {
+			t.Errorf("with %s: the outage is %v", change, plain.Values[Outage])
+		}
 	}
 }

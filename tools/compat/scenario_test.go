@@ -69,7 +69,7 @@ func BenchmarkScenario(b *testing.B) {
 
 func simulateSeeds(b *testing.B, s *scenario.Scenario) (runs []experiment.Run) {
 	for seed := uint64(1); seed <= *scenarioSeeds; seed++ {
-		r := experiment.Execute(s, seed)
+		r := experiment.Execute(s, experiment.PeriodOf(s), seed)
 		if r.Failure != "" || len(r.Gaps) > 0 {
 			b.Fatalf("in the simulator, with seed %d: %s", seed, cmp.Or(r.Failure, "an action was skipped"))
 		}
@@ -142,7 +142,7 @@ func playOnEtcd(b *testing.B, program string, s *scenario.Scenario) experiment.R
 
 	history := slices.Concat(ops...)
 	slices.SortFunc(history, func(a, b simrecord.Op) int { return cmp.Compare(a.Called, b.Called) })
-	values := experiment.MeasureRequests(history, experiment.Start(s), s.Length())
+	values := experiment.MeasureRequests(history, experiment.PeriodOf(s).Start, s.Length())
 	return experiment.Run{Seed: r.config.Seed, Values: values}
 }
 

@@ -49,7 +49,7 @@ func measureFailover(l *lessons.Lesson, maxAddedMs int) (row plot.Row, err error
 
 	var runs []experiment.Run
 	for seed := uint64(1); seed <= seeds; seed++ {
-		r := experiment.Execute(s, seed)
+		r := experiment.Execute(s, experiment.PeriodOf(s), seed)
 		if r.Failure != "" {
 			return row, fmt.Errorf("timeouts of %s, seed %d: %s", row.Name, seed, r.Failure)
 		}

@@ -111,7 +111,7 @@ func measurePerformance(t *testing.T, s *scenario.Scenario, configure contender)
 		t.Fatal(err)
 	}
 
-	meter := experiment.NewMeter(s)
+	meter := experiment.NewMeter(experiment.PeriodOf(s))
 	for w.HasStepBy(s.Length()) {
 		w.Step()
 		meter.AfterStep(w)
@@ -124,7 +124,7 @@ func measurePerformance(t *testing.T, s *scenario.Scenario, configure contender)
 	values := meter.Values(w)
 	p.lag, p.elections = values[experiment.Lag].N/one, values[experiment.LeaderChanges].N/one
 	for i := range w.Record().NumOps() {
-		if op := w.Record().Op(i); op.Outcome == linearize.Completed && op.Called >= experiment.Start(s) {
+		if op := w.Record().Op(i); op.Outcome == linearize.Completed && op.Called >= experiment.PeriodOf(s).Start {
 			p.completed++
 		}
 	}

@@ -26,6 +26,7 @@ const maxProblemLength = 400
 type Engine struct {
 	scenario *scenario.Scenario
 	variants []scenario.Variant
+	period   experiment.Period
 	// runs has the collected runs of each variant.
 	runs [][]experiment.Run
 }
@@ -72,7 +73,7 @@ func (e *Engine) dispatch(c *Command) (r Response, err error) {
 	case CmdReplay:
 		s := e.variants[c.Variant].Scenario.WithSeed(uint64(c.Seed))
 		r.Text = s.String()
-		r.Start = int64(experiment.Start(s))
+		r.Start = int64(e.period.Start)
 	case CmdShare:
 		if r.Text = (&link.Link{Scenario: e.scenario}).String(); len(r.Text) > link.MaxText {
 			err = errors.New("the link would be too long: share the scenario's text instead")
@@ -94,7 +95,7 @@ func (e *Engine) open(text string) (*Outline, error) {
 	if err != nil {
 		return nil, err
 	}
-	*e = Engine{s, variants, make([][]experiment.Run, len(variants))}
+	*e = Engine{s, variants, experiment.PeriodOf(s), make([][]experiment.Run, len(variants))}
 
 	outline := &Outline{
 		Description: s.Draft().Description(), HasVariants: s.Has("variant"), Measures: experiment.MeasureNames[:],
@@ -107,7 +108,7 @@ func (e *Engine) open(text string) (*Outline, error) {
 }
 
 func (e *Engine) run(variant int, seed uint64) (*Run, error) {
-	r := experiment.Execute(e.variants[variant].Scenario, seed)
+	r := experiment.Execute(e.variants[variant].Scenario, e.period, seed)
 	encoded, err := json.Marshal(record{variant, r})
 	run := &Run{
 		Operations: r.Coverage.Operations - r.Coverage.Unknown, SerializableReads: r.Coverage.Serializable,

@@ -84,7 +84,8 @@ func (e *experimentFlags) parsePlan(cmd *cobra.Command) (*seedtest.Plan, error) 
 // series is a variant and its runs.
 type series struct {
 	cli.Variant
-	runs []experiment.Run
+	period experiment.Period
+	runs   []experiment.Run
 }
 
 // runExperiment implements castaway run --seeds.
@@ -94,8 +95,9 @@ func (e *experimentFlags) runExperiment(cmd *cobra.Command, source cli.Source, p
 		return err
 	}
 	var all []*series
+	period := experiment.PeriodOf(source.Scenario)
 	for _, v := range variants {
-		all = append(all, &series{Variant: v})
+		all = append(all, &series{Variant: v, period: period})
 	}
 
 	cli.CollectRarely()
@@ -129,7 +131,7 @@ func runSeeds(ctx context.Context, all []*series, plan seedtest.Plan, jobs int, 
 		suite.Run(jobs, func(seed uint64) {
 			runs := make([]experiment.Run, len(all))
 			for i, v := range all {
-				runs[i] = experiment.Execute(v.Scenario, seed)
+				runs[i] = experiment.Execute(v.Scenario, v.period, seed)
 			}
 			select {
 			case finished <- runs:

@@ -106,8 +106,7 @@ func (r *results) printMeasures(out *terminal.Printer) {
 		return
 	}
 	out.Text("Measured " + r.formatPeriod() + ".")
-	startsLater := func(v *series) bool { return experiment.OutageStart(v.Scenario) > experiment.Start(v.Scenario) }
-	if slices.Contains(shown, experiment.Outage) && slices.ContainsFunc(r.all, startsLater) {
+	if p := r.all[0].period; slices.Contains(shown, experiment.Outage) && p.OutageStart > p.Start {
 		out.Text("Outages are counted from the first action.")
 	}
 
@@ -141,11 +140,9 @@ func (r *results) printMeasures(out *terminal.Printer) {
 
 // formatPeriod returns the simulated time that the measures cover, such as "from 500ms to 5s of each run".
 func (r *results) formatPeriod() string {
-	period := func(v *series) string {
-		return fmt.Sprintf("from %v to %v", experiment.Start(v.Scenario), v.Scenario.Length())
+	first := r.all[0]
+	if slices.ContainsFunc(r.all, func(v *series) bool { return v.Scenario.Length() != first.Scenario.Length() }) {
+		return fmt.Sprintf("from %v to the end of each run, which differs among the variants", first.period.Start)
 	}
-	if slices.ContainsFunc(r.all, func(v *series) bool { return period(v) != period(r.all[0]) }) {
-		return "from each variant's mark to its end"
-	}
-	return period(r.all[0]) + " of each run"
+	return fmt.Sprintf("from %v to %v of each run", first.period.Start, first.Scenario.Length())
 }

@@ -95,6 +95,7 @@ Guide to many runs: docs/test/experiments.md`,
 			}
 			single.name = cli.DisplayName(source.Name)
 			single.measure = flags.measure
+			single.period = experiment.PeriodOf(source.Scenario)
 			single.watch = watchSteps(s, flags.selection.Args(source.Name))
 			return single.execute(cmd, s)
 		},
@@ -124,6 +125,8 @@ type singleRun struct {
 	name string
 	// watch holds the commands that show the run.
 	watch []terminal.Step
+	// period is what --measure covers.
+	period experiment.Period
 	// replay compares the run with the hashes in a link. It is nil if the run is not from a link.
 	replay *link.Replay
 
@@ -195,7 +198,7 @@ func (r *singleRun) execute(cmd *cobra.Command, s *scenario.Scenario) error {
 
 // simulate runs s, and passes its events to p. The observers are called after every step of the simulator.
 func (r *singleRun) simulate(s *scenario.Scenario, p printer, observers []func(*raftsim.World)) (*outcome, error) {
-	meter := experiment.NewMeter(s)
+	meter := experiment.NewMeter(r.period)
 	if r.measure != "" {
 		observers = append(observers, meter.AfterStep)
 	}
