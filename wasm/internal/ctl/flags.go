@@ -61,6 +61,8 @@ func parseCommandLine(top *command, words []string) (l commandLine, err error) {
 			l.dash = len(l.args)
 			l.args = append(l.args, words...)
 			return l, nil
+		case l.command.isTypesetFlag(word):
+			return l, refuseTypesetFlag(word)
 		case len(word) < 2 || word[0] != '-':
 			l.args = append(l.args, word)
 		case word[1] == '-':
@@ -193,6 +195,27 @@ func (l *commandLine) add(f flag, text string) (err error) {
 		return fmt.Errorf("%w: there are more than %d flags", ErrUnlikeEtcd, maxFlags)
 	}
 	return nil
+}
+
+// typesetDashes are what word processors and blogs turn the hyphens of a flag into.
+const typesetDashes = "–—−"
+
+// isTypesetFlag reports whether word is one of the command's flags, but for its dash.
+func (cmd *command) isTypesetFlag(word string) bool {
+	name, _, _ := strings.Cut(strings.TrimLeft(word, typesetDashes+"-"), "=")
+	isNamed := func(f flag) bool { return f.name == name || f.short == name }
+	return strings.TrimLeft(word, typesetDashes) != word && name != "" && slices.ContainsFunc(cmd.allFlags(), isNamed)
+}
+
+// refuseTypesetFlag returns the error for such a word. etcdctl would take it for an argument, and so "del a –prefix"
+// would delete nearly all keys after a.
+func refuseTypesetFlag(word string) *exitError {
+	f := fail(exitBadArguments, "%w: %s has a long dash, so it isn't a flag; to use it as text, put -- before it",
+		ErrUnlikeEtcd, word)
+	f.refused, _, _ = strings.Cut(word, "=")
+	name := strings.TrimLeft(f.refused, typesetDashes+"-")
+	f.nearest = strings.Repeat("-", min(len(name), 2)) + name
+	return f
 }
 
 // refuseFlag returns the error for word, a flag that could not be read because of err.
