@@ -200,7 +200,14 @@ func (st Statement) IsTimed() bool { return st.Keyword == "at" || st.IsInput() }
 
 // IsMove reports whether the lab's visitor added the line, either as an action or as an Input.
 func (st Statement) IsMove() bool {
-	return st.IsInput() || (st.Action != nil && (st.Comment == MoveComment || st.Comment == TrafficComment))
+	return st.IsInput() || st.TogglesTraffic() || (st.Action != nil && st.Comment == MoveComment)
+}
+
+// TogglesTraffic reports whether the lab's visitor added the line to pause or resume a workload.
+func (st Statement) TogglesTraffic() bool {
+	_, pauses := st.Action.(action.PauseClient)
+	_, resumes := st.Action.(action.ResumeClient)
+	return (pauses || resumes) && st.Comment == TrafficComment
 }
 
 // IsFromShell reports whether a typed command added the line.

@@ -17,7 +17,7 @@ func kindOf(l scenario.Statement) protocol.MoveKind {
 		return protocol.MoveKind(l.Input.Kind)
 	case !l.IsMove():
 		return ""
-	case l.Comment == scenario.TrafficComment:
+	case l.TogglesTraffic():
 		return protocol.MoveTraffic
 	}
 	return protocol.MoveAction
