@@ -174,8 +174,27 @@ func (r *Recorder) describeWin(e *trace.Event) {
 		attempt: attempt{candidate: e.Member, term: e.Term}, hasTimedOut: slices.Contains(r.timedOut, e.Member),
 	})
 
+	if r.ExplainsSettings {
+		r.describeLosers(e.Member, e.Term)
+	}
 	if len(r.leases) > 0 {
 		r.add("The new leader extends all leases, not knowing when they were last renewed.").tag.kind = aftermath
+	}
+}
+
+// describeLosers says why the other candidates for a term that has just been won can't win it too, as long as the rules
+// are Raft's.
+func (r *Recorder) describeLosers(winner raft.ID, term raft.Term) {
+	voters := len(r.before[winner].Members.Voters)
+	if 2*r.Quorum(voters) <= voters || r.rules.MayGrantVote(1, 2) {
+		return
+	}
+	reason := fmt.Sprintf(" in term %d too, but each member votes only once per term, and most have chosen %s",
+		term, raft.Name(winner))
+	for _, id := range r.candidates {
+		if r.world.Replica(id) != nil && r.state(id).Role == raft.Candidate && r.state(id).Term == term {
+			r.addAbout(id, "has asked for votes"+reason, "have asked for votes"+reason).tag.kind = aftermath
+		}
 	}
 }
 

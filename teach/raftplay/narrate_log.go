@@ -396,6 +396,8 @@ func (r *Recorder) describeCommittedEntries(m *raft.State) {
 
 	switch names := r.listEntries(entries); {
 	case names == "":
+	case m.Role == raft.Leader && r.isRecovered(m.ID, entries[len(entries)-1].Index):
+		r.add("%s commits its log again, which brings back %s.", raft.Name(m.ID), names)
 	case m.Role == raft.Leader && isRetried:
 		r.add("This also commits the earlier entry for %s.", names)
 	case m.Role == raft.Leader && !r.rules.MayCommit(entries[0].Term, m.Term):
@@ -419,7 +421,7 @@ func (r *Recorder) needsCommitSentence(m *raft.State, e *raft.Entry) bool {
 	_, op := decode(e)
 	if m.Role == raft.Leader {
 		isInherited := e.Term < m.Term && op >= 0 && r.Follows(r.world.Record().Op(op).Name)
-		wasKnown := e.Index <= r.CommitAtCrash(m.ID)
+		wasKnown := e.Index <= r.CommitAtCrash(m.ID) && !r.isRecovered(m.ID, e.Index)
 		return ((isInherited && !wasKnown) || !r.SummarizesReplication) && r.isCommitNews(m.ID, e.Index)
 	}
 
@@ -427,6 +429,13 @@ func (r *Recorder) needsCommitSentence(m *raft.State, e *raft.Entry) bool {
 	hasCaughtUp := slices.ContainsFunc(r.sentences, func(s sentence) bool { return s.tag == tag{catchUp, int(m.ID)} })
 	isLate := e.Index <= r.commitAtStart && r.winner == 0 && !hasCaughtUp
 	return e.Data == theirs.Data && (isLate || !r.SummarizesReplication) // describeApplied reports a difference
+}
+
+// isRecovered reports, with ExplainsSafety, whether a leader had applied index i before it crashed, and no other member
+// has it in its store now. That is so after all of them have crashed.
+func (r *Recorder) isRecovered(leader raft.ID, i raft.Index) bool {
+	hasApplied := func(id raft.ID) bool { return id != leader && r.before[id].Up && r.before[id].Commit >= i }
+	return r.ExplainsSafety && i <= r.CommitAtCrash(leader) && !slices.ContainsFunc(r.world.MemberIDs(), hasApplied)
 }
 
 // isCommitNews reports whether no sentence has yet said that a leader commits index i, and assumes that one now will.

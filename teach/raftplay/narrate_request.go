@@ -113,8 +113,10 @@ func (r *Recorder) describeInvocation(index int, op *record.Op) {
 	r.outcome = ""
 	if !replica.IsRead(op.Request) {
 		s := r.add("%s sends %s to %s.", client, r.nameWrite(op.Request), member)
-		s.Beat++                // the figure shows the request in the next beat, when it arrives
-		if r.Shows(Elections) { // the lessons on replication come first, so by now the outcome is enough
+		s.Beat++ // the figure shows the request in the next beat, when it arrives
+		// Once the reader knows about replication, the outcome is enough. But a step of a level has no title that names
+		// the write, so it would otherwise begin with what a follower does about it.
+		if opensStep := r.DoubtsRules && len(r.sentences) == 1; r.Shows(Elections) && !opensStep {
 			s.tag = x.tag()
 		}
 	} else if r.TracksRequests {
