@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"reflect"
+	"strings"
 )
 
 // Marshal returns a response as JSON. It first replaces the nil slices in it by empty ones, because the TypeScript
@@ -20,14 +21,19 @@ func Marshal[R any](response *R) []byte {
 	return bytes.TrimSuffix(out.Bytes(), []byte("\n"))
 }
 
-// replaceNilSlices replaces every nil slice that is reachable from v by an empty one.
+// replaceNilSlices replaces every nil slice that is reachable from v by an empty one, unless it's omitted anyway. Those
+// must stay nil, because a response shares its pictures with the engine, which compares them with the next ones.
 func replaceNilSlices(v reflect.Value) {
 	switch v.Kind() {
 	case reflect.Pointer:
 		replaceNilSlices(v.Elem())
 	case reflect.Struct:
 		for i := range v.NumField() {
-			replaceNilSlices(v.Field(i))
+			field := v.Field(i)
+			isNil := field.Kind() == reflect.Slice && field.IsNil()
+			if !isNil || !strings.Contains(string(v.Type().Field(i).Tag), ",omitempty") {
+				replaceNilSlices(field)
+			}
 		}
 	case reflect.Slice:
 		if v.IsNil() {
