@@ -132,6 +132,7 @@ function folderHtml(path: string, resolver: Resolver): string {
 
 function searchKindOf(path: string): SearchKind {
   if (/^docs\/(README|quickstart|concepts)\.md$/.test(path)) return "introduction";
+  if (/^docs\/learn\/(terminal|tutorials|playground)\.md$/.test(path)) return "tutorial";
   if (/^docs\/teach\/(lecture|homework|grading)\.md$/.test(path)) return "teaching";
   if (/^(docs\/internals\/|CONTRIBUTING)/.test(path)) return "internals";
   return /^(docs\/reference\/|CHANGELOG|SECURITY)/.test(path) ? "reference" : "guide";

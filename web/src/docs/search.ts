@@ -25,7 +25,7 @@ function tokenize(text: string): string[] {
 
 /** The words of a question that say nothing about its topic. */
 const stopWords = new Set(
-  `a about all an and any are as at be by can castaway did do does for from happen happens has have how i if in is it mean means me my
+  `a about all an and any are as at be by can castaway did do does for from happen happens has have how i if in is it me mean means my
    not of on or should some that the there this to use using vs what when where which why will with work works you your`.split(
     /\s+/,
   ),
@@ -38,24 +38,28 @@ function splitQuery(query: string): string[] {
 }
 
 /**
- * Returns a query in etcd's terms, in which a cluster's nodes are its members. That applies only if the query does
- * something to a node, because "Node" and "a single node" have their own pages.
+ * Returns a query in etcd's terms, in which a cluster's nodes are its members. That applies only if the query has
+ * several or does something to one, because "Node" and "a single node" have their own pages.
  */
 const inEtcdTerms = (query: string) =>
-  /\b(add|remov|delet|replac|join|promot|restart|crash|kill|isolat|paus)/i.test(query)
+  /\b(nodes|add|remov|delet|replac|join|promot|restart|crash|kill|isolat|paus)/i.test(query)
     ? query.replace(/(?<![\w-])(?:node|peer|replica)(s?)\b/gi, "member$1")
     : query;
 
 /** Drops an ending. Terms match as prefixes, so "expires" then finds "expire", "expired" and "expiry". */
 const stem = (term: string) => term.toLowerCase().replace(/(?<=\w{4})(ing|ed|es|e)$|(?<=\w\w[^s])s$/, "");
 
+/** The start of a question, which the section that answers it doesn't repeat. */
+const askingWords = /^\s*(how to|(how )?(do|can|should) (i|you|we)) /;
+
 const asksForDefinition = (query: string) => /^\s*what(['’]s| is| are) /i.test(query);
 
 /** A reader usually wants an explanation, not a table of options or notes for teachers and contributors. */
 const kindWeights: Record<SearchKind, number> = {
-  introduction: 1.5,
+  introduction: 1.8,
+  tutorial: 1.8,
   guide: 1,
-  lesson: 1,
+  lesson: 0.8,
   question: 1,
   reference: 0.6,
   teaching: 0.6,
@@ -63,7 +67,7 @@ const kindWeights: Record<SearchKind, number> = {
   internals: 0.25,
 };
 
-/** The factor for a section that contains the whole query, word for word. */
+/** The factor for a section that contains the rest of the query, word for word. */
 const phraseBoost = 3;
 
 /** The factor for the introduction, which includes the glossary, if the query asks for a definition. */
@@ -88,7 +92,7 @@ export function createSearch(entries: SearchEntry[]): Search {
 
   return (typed) => {
     const query = inEtcdTerms(typed);
-    const phrase = query.trim().toLowerCase();
+    const phrase = query.toLowerCase().replace(askingWords, "").replace(/\?$/, "").trim();
     const weightOf = (id: number) => {
       const { kind } = entries[id] as SearchEntry;
       const mightDefine = kind === "introduction" && asksForDefinition(query);
@@ -107,11 +111,12 @@ export function createSearch(entries: SearchEntry[]): Search {
     });
 
     // Any word is enough for a match, but a common word in a heading shouldn't make up for missing the topic. So the
-    // score is scaled by how much of the query a section covers, counting rare words for more.
+    // score is scaled by how much of the query a section covers, counting rare words for more, and it counts for less than
+    // that coverage.
     const rarities = new Map(words.map(stem).map((term) => [term, rarity(term)]));
     const coverage = ({ queryTerms }: SearchResult) =>
       queryTerms.reduce((sum, term) => sum + (rarities.get(term) ?? 0), 0);
-    const rank = (hit: SearchResult) => hit.score * coverage(hit);
+    const rank = (hit: SearchResult) => hit.score ** 0.7 * coverage(hit);
     return hits
       .toSorted((a, b) => rank(b) - rank(a))
       .slice(0, maxResults)

@@ -30,7 +30,15 @@ export interface DocsPage extends Link {
 
 /** What a search result belongs to. The index, the quickstart and the concepts are the introduction. */
 export type SearchKind =
-  "introduction" | "guide" | "lesson" | "question" | "reference" | "teaching" | "bug" | "internals";
+  | "introduction"
+  | "tutorial"
+  | "guide"
+  | "lesson"
+  | "question"
+  | "reference"
+  | "teaching"
+  | "bug"
+  | "internals";
 
 /** A section, a lesson, a question or a known bug in search.json. `page` is the title of its page, or says what it is. */
 export interface SearchEntry {
