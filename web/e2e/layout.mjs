@@ -86,8 +86,8 @@ function findLayoutProblems() {
 }
 
 /**
- * Runs in the browser: returns the labels of the cluster figure that overlap or are clipped, its lines that pass
- * behind a member, and the elements matching `onScreen` that are not wholly in the window.
+ * Runs in the browser: returns the labels of the cluster figure that overlap, are clipped, covered, or cut by a
+ * partition, its lines that pass behind a member, and the elements matching `onScreen` that are not wholly in the window.
  */
 export async function findFigureProblems(onScreen) {
   await new Promise((resolve) => requestAnimationFrame(() => setTimeout(resolve))); // it follows its box
@@ -105,7 +105,7 @@ export async function findFigureProblems(onScreen) {
       found.push(`off the screen: ${e.textContent}`);
   }
 
-  const svg = [...document.querySelectorAll(".f-scene svg, svg.plot")].find((e) =>
+  const svg = [...document.querySelectorAll(".f-scene > svg, svg.plot")].find((e) =>
     e.checkVisibility({ visibilityProperty: true }),
   );
   const texts = [...svg.querySelectorAll("text")].filter((text) => text.textContent);
@@ -121,6 +121,21 @@ export async function findFigureProblems(onScreen) {
       if (overlap(box(text), box(other)))
         found.push(`overlap: ${text.textContent} / ${other.parentNode.textContent}`);
     }
+  }
+
+  // The lab's cards hide the names that stand in for them in a saved picture.
+  const labels = texts.filter((text) => !text.matches(".ground ~ text"));
+  for (const cover of document.querySelectorAll(".stage > .card, .notice")) {
+    for (const text of [...labels, ...document.querySelectorAll(".headline, .who")])
+      if (!cover.contains(text) && overlap(box(text), box(cover))) found.push(`covered: ${text.textContent}`);
+  }
+  for (const cut of svg.querySelectorAll(".f-partition")) {
+    const { x, y, width, height } = box(cut);
+    const line = new DOMRect(x + width / 2 - 1, y, 2, height);
+    for (const text of labels.filter(
+      (label) => cut.getAttribute("d").includes("V") && !label.closest(".f-card"),
+    ))
+      if (overlap(box(text), line)) found.push(`cut: ${text.textContent}`);
   }
 
   const members = [...svg.querySelectorAll(".f-track")].map(box);

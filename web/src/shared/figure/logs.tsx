@@ -63,7 +63,7 @@ export function Logs(props: LogsProps) {
           const peer = leader?.peers?.find((p) => p.id === row.id);
           const own = marks.filter((m) => m.member === row.id);
           return (
-            <div key={row.id} class={classes("logs-row", lines.includes(i) && "partitioned", row.kind)}>
+            <div key={i} class={classes("logs-row", lines.includes(i) && "partitioned", row.kind)}>
               <MemberBadge row={row} />
               <Track row={row} indexes={indexes} marks={own} peer={peer} />
               <Notes marks={own} />
@@ -126,8 +126,8 @@ function IndexHeader(props: {
         <span class="logs-wide">log </span>index
       </span>
       <span class="logs-track">
-        {props.indexes.map((i) => (
-          <span key={i} class={classes(i === props.focus && "focus")}>
+        {props.indexes.map((i, column) => (
+          <span key={column} class={classes(i === props.focus && "focus")}>
             {i}
           </span>
         ))}
@@ -187,14 +187,15 @@ function Track(props: {
   return (
     <span class={classes("logs-track", row.role === "down" && "down")}>
       {commit === 0 && row.lastApplied === 0 && <CommitPost index={0} applied={0} flipped />}
-      {indexes.slice(Math.max(0, inSnapshot.length - 1)).map((i) => {
+      {/* Keyed by their column, the cells are reused when a busy log scrolls. */}
+      {indexes.slice(Math.max(0, inSnapshot.length - 1)).map((i, column) => {
         const entry = entryAt(i);
         const snapshot = inSnapshot.includes(i);
         const mark = marks.find((m) => m.index === i || (snapshot && inSnapshot.includes(m.index ?? 0)));
         const committed = commit === undefined || i <= commit;
         return (
           <span
-            key={i}
+            key={column}
             data-span={snapshot ? inSnapshot.length : undefined}
             class={classes(
               "logs-cell",
@@ -377,8 +378,8 @@ function Caption(props: { text: string; bad?: boolean; indexes: number[]; focus:
   return (
     <div class={classes("logs-caption", props.bad && "bad")}>
       <span class="logs-track">
-        {props.indexes.map((i) => (
-          <span key={i} class={classes(i === props.focus && "focus")} />
+        {props.indexes.map((i, column) => (
+          <span key={column} class={classes(i === props.focus && "focus")} />
         ))}
       </span>
       <b>{props.text}</b>

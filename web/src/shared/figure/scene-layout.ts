@@ -15,7 +15,17 @@ export interface SceneLayout {
   hasTable: boolean;
   /** The room of each of the cluster's sides. */
   sides?: Box[];
+  /** What no label may cover, besides the router's shapes. */
+  reserved: Shape[];
 }
+
+/** Returns the room for the caption below a side. */
+const captionOf = ({ left, right, bottom }: Box): Shape => ({
+  x: (left + right) / 2,
+  y: bottom + 13,
+  width: right - left,
+  height: 14,
+});
 
 /**
  * Lays a cluster out anew for a box, so that text is never scaled. Each card has room for `rows` requests, and is at
@@ -89,11 +99,20 @@ export function layOutScene(
   }
 
   const router = new Router(shapes, width, height, isSmall ? 6 : members.length > 3 ? 9 : 14);
-  return { router, fontSize, hasFaces, hasTable, ...(sides && { sides }) };
+  return {
+    router,
+    fontSize,
+    hasFaces,
+    hasTable,
+    reserved: sides?.map(captionOf) ?? [],
+    ...(sides && { sides }),
+  };
 }
 
 /** Below this width, the lab's cards stand above the members instead of beside them. lab/stage.css has their sizes. */
 export const narrowStage = 720;
+
+const jobHeight = 28;
 
 /** Returns the size of the cards. In the lab they have buttons, whereas in a still they have a row for a request. */
 function stageCards(stageWidth: number, isStill: boolean) {
@@ -143,8 +162,16 @@ export function layOutStage(
   while (radius > 14 && isCrowded(place())) radius--;
   for (const [i, at] of place().entries()) shapes.set(`S${groups.flat()[i]}`, circleAt(at, radius));
 
+  // A wide card in the lab grows by a line while a command is running.
+  const hasJobs = !isNarrow && cluster.clients === undefined;
+  const grown = cards.map((name) => ({
+    ...(shapes.get(name) as Shape),
+    height: card.height + 2 * jobHeight,
+  }));
+  const reserved = [...(hasJobs ? grown : []), ...(cluster.sides ? sides.map(captionOf) : [])];
+
   const router = new Router(shapes, width, height, 4);
-  return { router, fontSize, hasFaces, hasTable: false, ...(cluster.sides && { sides }) };
+  return { router, fontSize, hasFaces, hasTable: false, reserved, ...(cluster.sides && { sides }) };
 }
 
 /** Gives each group a strip of `room`, on the side where its members have stood before. */

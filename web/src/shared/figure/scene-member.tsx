@@ -33,7 +33,10 @@ export function SceneMember(props: { member: Member; shape: Shape; voters: numbe
       ),
     });
 
-  addText(name, Math.max(12, radius * (pair ? 0.26 : 0.36)), 700);
+  // Without its term, a stale leader would look like the real one. If that can't have a row, it follows the name.
+  const hasTermRow = radius >= (pair || tally ? 29 : 23);
+  const title = term && !hasTermRow && radius >= 20 ? `${name} t${term}` : name;
+  addText(title, title === name ? Math.max(12, radius * (pair ? 0.26 : 0.36)) : 11, 700);
   const dish = pair && dishOf(pair);
   // The dots take the place of the value, unless the member is large enough for both.
   const showsValue = pair && radius >= (tally ? 42 : 20) && !votes;
@@ -57,7 +60,7 @@ export function SceneMember(props: { member: Member; shape: Shape; voters: numbe
       pair.isMissing ? 450 : 700,
     );
   }
-  if (term && radius >= (pair || tally ? 29 : 23)) addText(`term ${term}`, small, 450);
+  if (term && hasTermRow) addText(`term ${term}`, small, 450);
   if (role === "down" && radius >= 20) addText("down", small, 450);
   if (tally) {
     const pitch = Math.min(small, (radius * (member.tally ? 1.05 : 0.95)) / tally.voters);

@@ -82,10 +82,11 @@ export function Scene(props: SceneProps) {
       ...(isTarget(m.name) ? [badgeOf(shape, width)] : []),
     ];
   });
-  for (const { left, right, bottom } of layout.sides ?? [])
-    signs.push({ x: (left + right) / 2, y: bottom + 13, width: right - left, height: 14 });
-  const notes = placeNotes(cluster, layout, arrows, signs);
-  const notice = props.notice && placeNotice(props.notice, cluster, layout, [...signs, ...notes]);
+  signs.push(...layout.reserved);
+  // A message's label has a background, so it may lie on a cut, but plain text may not.
+  const taken = [...signs, ...cutsOf(layout)];
+  const notes = placeNotes(cluster, layout, arrows, taken);
+  const notice = props.notice && placeNotice(props.notice, cluster, layout, [...taken, ...notes]);
   return (
     <div class={`figure f-scene${cluster.members.length > 5 ? " large" : ""}`} ref={box}>
       <svg
@@ -191,6 +192,15 @@ function placeNotice(
     ? center
     : router.placesBeside(members[0] as Shape, size, taken)[0];
 }
+
+/** Returns the lines between the sides of a partition, each with its scissors. */
+const cutsOf = ({ sides = [] }: SceneLayout): Shape[] =>
+  sides
+    .filter(({ left }) => sides.some((other) => other.left < left))
+    .flatMap(({ left, top, bottom }) => [
+      { x: left, y: (top + bottom) / 2, width: 2, height: bottom - top },
+      circleAt({ x: left, y: top - 2 }, 12),
+    ]);
 
 const crownOf = ({ x, y, width }: Shape) => circleAt({ x, y: y - width * 0.55 }, width * 0.16);
 

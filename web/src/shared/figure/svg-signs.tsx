@@ -18,9 +18,10 @@ export function measure(text: string, size: number): number {
   return [...text].reduce((sum, c) => sum + em(c) * size, 0);
 }
 
+const segmenter = new Intl.Segmenter();
+
 /** Splits a text without separating the parts of an emoji or an accented letter. */
-export const charactersOf = (text: string) =>
-  Array.from(new Intl.Segmenter().segment(text), ({ segment }) => segment);
+export const charactersOf = (text: string) => Array.from(segmenter.segment(text), ({ segment }) => segment);
 
 /**
  * Shortens a text to a width, replacing each omitted part with an ellipsis. The characters at the positions in
