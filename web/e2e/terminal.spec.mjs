@@ -77,6 +77,7 @@ test("data survives a reload and a restart, until it is erased", main, async ({ 
   await run(page, "clear", "get color --print-value-only");
   await expect(output(page).locator(".stdout")).toHaveText(["green"]);
   await button(page, "Erase").click();
+  await Promise.all([page.waitForEvent("download"), button(page, "Download them first").click()]);
   await button(page, "Erase everything").click();
   await expect(output(second)).toContainText("Another tab has erased the store");
   for (const tab of [page, second])

@@ -8,7 +8,7 @@ import type { Guide } from "./guide";
 import { type Outcome, recipes } from "./recipes";
 import { ScreenView, useScrollToEnd } from "./screen";
 import type { Job, Session } from "./session";
-import { ReplaceDialog, TransferButtons } from "./transfer";
+import { DownloadFirst, ReplaceDialog, TransferButtons } from "./transfer";
 
 /** The Terminal page: two terminals on one node, and the state of its store. */
 export function TerminalPage({ session }: { session: Session }) {
@@ -107,9 +107,14 @@ function NodeStatus({ session }: { session: Session }) {
       <dialog ref={dialog} aria-labelledby="erase">
         <form method="dialog">
           <h2 id="erase">Erase the store?</h2>
-          <p>This permanently deletes all keys, their history, and all leases.</p>
+          <p>
+            This permanently deletes all keys, their history, and all leases.{" "}
+            {storage && <DownloadFirst snapshots={session.snapshots} />}
+          </p>
           <div>
-            <button type="submit">Keep it</button>
+            <button type="submit" autofocus>
+              Keep it
+            </button>
             <button type="submit" class="danger" onClick={() => void session.erase()}>
               Erase everything
             </button>

@@ -23,6 +23,15 @@ export function TransferButtons({ snapshots }: { snapshots: Snapshots }) {
   );
 }
 
+/** The way out of a dialog that is about to delete the keys. */
+export function DownloadFirst({ snapshots }: { snapshots: Snapshots }) {
+  return (
+    <button type="button" class="text-button" onClick={() => void snapshots.download()}>
+      Download them first
+    </button>
+  );
+}
+
 /** Asks before a snapshot replaces a store that has been written to. */
 export function ReplaceDialog({ snapshots }: { snapshots: Snapshots }) {
   const offered = snapshots.offered.value;
@@ -36,9 +45,7 @@ export function ReplaceDialog({ snapshots }: { snapshots: Snapshots }) {
         <h2 id="replace">Replace the store?</h2>
         <p>
           Loading {offered?.name} deletes your current keys, their history, and all leases.{" "}
-          <button type="button" class="text-button" onClick={() => void snapshots.download()}>
-            Download them first
-          </button>
+          <DownloadFirst snapshots={snapshots} />
         </p>
         <div>
           <button type="submit" autofocus>
