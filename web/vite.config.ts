@@ -4,10 +4,10 @@ import { supportedBrowsers } from "./build/browsers.ts";
 import { contentSecurityPolicy } from "./build/csp.ts";
 import { emitDocs } from "./build/docs/plugin.ts";
 import { inlineFrontCss } from "./build/inline-css.ts";
+import { packModules } from "./build/pack.ts";
 import { precache } from "./build/precache.ts";
 import { prerenderPages } from "./build/prerender.ts";
 import { emitSubpages } from "./build/subpages.ts";
-import { labFragment } from "./src/shared/lab-fragment.ts";
 
 const moduleBytes = Object.fromEntries([
   ...["castaway", "tasks", "terminal"].map((name) => [name, statSync(`engine/${name}.wasm`).size]),
@@ -17,14 +17,15 @@ const moduleBytes = Object.fromEntries([
 export default defineConfig({
   // Relative, so that the built page works from any folder.
   base: "./",
-  define: { __MODULE_BYTES__: moduleBytes, __LAB_FRAGMENT__: JSON.stringify(labFragment.source) },
+  define: { __MODULE_BYTES__: moduleBytes },
   plugins: [
     prerenderPages(),
     inlineFrontCss(),
     supportedBrowsers(),
     contentSecurityPolicy(),
     precache(),
-    // These come after precache, so that the service worker does not download their pages.
+    // These come after precache, so that the service worker does not download their files.
+    packModules(),
     emitSubpages(),
     emitDocs(),
   ],
@@ -41,9 +42,7 @@ export default defineConfig({
         lessons: "lessons.html",
         logs: "logs.html",
         terminal: "terminal.html",
-        sw: "src/sw.ts",
       },
-      output: { entryFileNames: ({ name }) => (name === "sw" ? "sw.js" : "assets/[name]-[hash].js") },
     },
   },
   worker: { format: "es" },

@@ -22,7 +22,7 @@ bench-wasm: $(BENCHSTAT) ## The checker, the levels and the exercises, compiled 
 		-bench 'Exercise|Level|With(out)?Log/clients=(16|64)/.*operations=10000$$' \
 		./linearize/kvcheck ./teach/exercises ./teach/level)
 
-bench-web: build ## The playground in Chromium: download, start-up, frame times and memory.
+bench-web: build site ## The playground in Chromium: download, start-up, frame times and memory.
 	$(Q)$(WITH_BROWSER) $(WEB) bench
 
 bench-npm: $(TEST_ARCHIVE) bin/compat/castaway $(BENCHSTAT) ## The npm package in Chromium and Node, beside its peers, and reopening a large store.

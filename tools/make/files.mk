@@ -16,7 +16,7 @@ PACKAGE_DEPENDENCIES := wasm/npm/node_modules/.package-lock.json
 SITE_MODULES := $(patsubst %,web/engine/%.wasm,castaway tasks terminal)
 STORE_MODULES := wasm/npm/modules/node.wasm wasm/npm/modules/go.js
 ENGINE := $(SITE_MODULES) $(STORE_MODULES) web/engine/wasm_exec.js web/engine/bugs web/engine/lessons \
-	web/engine/questions
+	web/engine/questions web/engine/recordings
 SLIM := $(wildcard tools/slim/*.go) internal/goruntime/versions.txt
 
 # The engine has the version that castaway version shows. The other modules have none, so a commit leaves them unchanged.
@@ -76,6 +76,10 @@ web/engine/questions: bin/wasm/record.wasm | web/engine/wasm_exec.js
 	$(Q)rm -rf $@ $<.out && mkdir $<.out
 	$(Q)env -i "$$(node -p process.execPath)" "$$(go env GOROOT)/lib/wasm/wasm_exec_node.js" $< $<.out
 	$(Q)mv $<.out $@
+
+web/engine/recordings: web/engine/castaway.wasm web/engine/lessons web/build/recorder.ts web/src/engine/opening.ts
+	@echo "build $@"
+	$(Q)rm -rf $@ bin/recordings && mkdir bin/recordings && node web/build/recorder.ts bin/recordings && mv bin/recordings $@
 
 # The site.
 

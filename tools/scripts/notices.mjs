@@ -43,7 +43,10 @@ function addSite() {
   addGoModules("wasip1/wasm", "", "./wasm/node");
   const { packages } = JSON.parse(read("web/package-lock.json"));
   for (const [path, { dev, devOptional, version }] of Object.entries(packages)) {
-    if (path && !dev && !devOptional) addFiles(`${path.split("node_modules/").at(-1)} ${version}`, [join("web", path)]);
+    if (!path || dev || devOptional) continue;
+    // One package has its notices at the top of its code instead of in a file.
+    const banner = path.endsWith("/xz-decompress") && read(`web/${path}/dist/package/xz-decompress.js`).split("\n(")[0];
+    addFiles(`${path.split("node_modules/").at(-1)} ${version}`, [join("web", path)], banner);
   }
   add("the typeface Inter", read("web/public/inter-license.txt"));
 }

@@ -1,9 +1,8 @@
 // Usage: node tools/scripts/site.mjs DIR
 //
-// Writes the built page as a folder for any static server, and castaway.html
-// into it: the same pages as one file, which runs by double-click.
+// Writes castaway.html into the folder of the built site: the same pages as one file, which runs by double-click.
 import { createHash } from "node:crypto";
-import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { constants, gzipSync } from "node:zlib";
 
@@ -64,9 +63,6 @@ function singleFile() {
   return head.replace("</body>", () => `${parts.join("\n")}\n</body>`);
 }
 
-rmSync(target, { recursive: true, force: true });
-mkdirSync(target, { recursive: true });
-cpSync(dist, target, { recursive: true });
 writeFileSync(join(target, "castaway.html"), singleFile());
 for (const name of readdirSync(target).sort()) {
   const size = statSync(join(target, name)).size;

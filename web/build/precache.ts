@@ -1,5 +1,6 @@
 import { createHash } from "node:crypto";
-import type { Plugin } from "vite";
+import { build, type Plugin } from "vite";
+import { labFragment } from "../src/shared/lab-fragment.ts";
 
 /** The scripts of the plot, and those that are useless without the terminal's modules. Each is passed to keepOffline. */
 const onDemandScripts = /\/(many-runs|dot-plot|randomness|terminal|node-worker)-.*\.js$/;
@@ -10,18 +11,16 @@ const isOnDemand = (file: string) => file.endsWith(".wasm") || onDemandScripts.t
 /** The front page contains its style sheet, so nothing requests this file. */
 const isInlined = (file: string) => /\/index-.*\.css$/.test(file);
 
-/** Injects the list of files to cache, and a hash of their contents, into the service worker. */
+/** Emits the service worker, with the list of files to cache and a hash of their contents. */
 export function precache(): Plugin {
   return {
     name: "precache",
     apply: "build",
     enforce: "post",
-    generateBundle(_, bundle) {
-      const sw = bundle["sw.js"];
-      if (sw?.type !== "chunk") throw new Error("the build has no sw.js");
+    async generateBundle(_, bundle) {
       const names = Object.keys(bundle).sort();
       const pages = names.filter((f) => f.endsWith(".html"));
-      const files = names.filter((f) => f !== "sw.js" && !pages.includes(f) && !isInlined(f));
+      const files = names.filter((f) => !pages.includes(f) && !isInlined(f));
       const onDemand = files.filter(isOnDemand);
       // Asset names already contain a content hash.
       const contents = createHash("sha256").update(files.join());
@@ -30,7 +29,30 @@ export function precache(): Plugin {
         if (page?.type === "asset") contents.update(page.source);
       }
       const version = contents.digest("hex").slice(0, 12);
-      sw.code = sw.code.replace("__PRECACHE__", JSON.stringify({ version, files, pages, onDemand }));
+      const source = await buildWorker(this.environment.config.mode, { version, files, pages, onDemand });
+      this.emitFile({ type: "asset", fileName: "sw.js", source });
     },
   };
+}
+
+/** A service worker can't import chunks in every browser, so it needs a build of its own. */
+async function buildWorker(mode: string, precache: object): Promise<string> {
+  const [result] = [
+    await build({
+      configFile: false,
+      logLevel: "warn",
+      mode,
+      define: {
+        __PRECACHE__: JSON.stringify(precache),
+        __LAB_FRAGMENT__: JSON.stringify(labFragment.source),
+      },
+      build: {
+        write: false,
+        target: "es2022",
+        rollupOptions: { input: "src/sw.ts", output: { format: "iife" } },
+      },
+    }),
+  ].flat();
+  if (!result || !("output" in result)) throw new Error("the service worker's build has no output");
+  return result.output[0].code;
 }

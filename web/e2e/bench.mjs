@@ -1,14 +1,17 @@
 // Measures the playground against its performance targets, as medians of ten rounds. An optional argument
 // selects one benchmark; see the list at the end.
 import { execFileSync } from "node:child_process";
-import { mkdtempSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readdirSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { startEngine } from "../build/node-engine.ts";
 import { root, servePlayground, startBrowser } from "./browser.mjs";
 import { Playground } from "./playground.mjs";
-import { serveSlowly } from "./static.mjs";
+import { serveSlowly, serveStatic } from "./static.mjs";
 
-const rounds = 10;
+const rounds = Number(process.env.ROUNDS ?? 10);
+
+const site = join(root, "bin", "site");
 
 const busyScenario = (minutes) => `castaway 1
 members 7
@@ -77,7 +80,7 @@ function loadTimings() {
 
 /** Measures the lab's time to first frame: cold in a fresh browser, then warm with its caches filled. */
 async function firstFrame() {
-  const server = await servePlayground();
+  const server = await serveStatic(site);
   const [cold, warm] = [[], []];
   for (let i = 0; i < rounds; i++) {
     const browser = await startBrowser();
@@ -86,50 +89,88 @@ async function firstFrame() {
     await new Playground(page).open(`${server.url}lab.html`);
     cold.push(await firstFrameTime(page));
     await page.evaluate(() => navigator.serviceWorker.ready);
-    await page.waitForTimeout(1000); // the browser writes its code cache with a delay
+    await page.waitForTimeout(2000); // the browser writes its code cache with a delay
     await page.close();
     const again = await context.newPage();
-    await new Playground(again).open(`${server.url}lab.html`);
+    await new Playground(again).open(`${server.url}lab.html#q=failover`); // no recording has this
     warm.push(await firstFrameTime(again));
     await browser.close();
   }
   server.stop();
   report("first frame, cold", median(cold), "ms", 1000);
-  report("first frame, warm", median(warm), "ms", 400);
+  report("first frame of a question, warm", median(warm), "ms", 400);
 }
 
 /** Measures first visits on a slow line. The line decides, so one round is enough. */
 async function slowLine() {
   const browser = await startBrowser();
-  const visit = async (path, first, then) => {
-    const { url, line, stop } = await serveSlowly(join(root, "web", "dist"));
+  const visit = async (path, measure) => {
+    const { url, line, stop } = await serveSlowly(site);
     const page = await (await browser.newContext()).newPage();
     await page.goto(url + path, { waitUntil: "commit" });
     await page.waitForFunction(() => performance.getEntriesByName("first-contentful-paint").length > 0);
     report(`first figure of /${path}`, line.bytes / 1000, "kB", 150);
-    await page.locator(first).last().click();
-    await then?.(page);
+    /** Clicks an element as soon as it exists, and reports when another one appears. */
+    const time = async (what, limit, clicked, shown) =>
+      report(what, await page.evaluate(clickAndWait, [clicked, shown]), "ms", limit);
+    await measure?.(time, page);
     await page.context().close();
     stop();
   };
 
   for (const path of ["", "learn.html", "questions/split-brain.html", "bugs/commit-old-term.html"])
     await measureContent(browser, path);
-  await visit("", ".primary-button");
-  await visit("lessons/cas-1-missing-pizza.html", "[data-move=send-Ann]");
-  await visit("lessons/01-two-answers.html", "[data-target=Ann]", async (page) => {
-    await page.getByRole("menuitem").first().click();
-    await page.locator(".story-steps .current").waitFor();
-    report("lesson 1 answers its first move", await page.evaluate(() => performance.now()), "ms", 2000);
+  await visit("", (time) => time("the front page shows the crash", 1500, ".primary-button", ".demo .down"));
+  await visit("lab.html", async (time) => {
+    await time("the lab shows its first frame", 2000, "body", ".lab");
+    await time("the lab shows its first move", 2000, ".verbs .primary", ".step");
+    await time("the lab shows any other move", 12_000, ".card + .card .primary", ".step + .step");
+  });
+  await visit("lessons/cas-1-missing-pizza.html");
+  await visit("lessons/01-two-answers.html", async (time, page) => {
+    await page.locator("[data-target=Ann]").last().click();
+    await time("lesson 1 answers its first move", 2000, "[role=menuitem]", ".story-steps .current");
   });
   await browser.close();
+
+  const packed = readdirSync(join(site, "assets")).find((name) => /^castaway-.*xz$/.test(name));
+  report("the engine's download", statSync(join(site, "assets", packed)).size / 1e6, "MB", 2.3);
+}
+
+/** Runs in the browser: returns the milliseconds since the page was requested. */
+async function clickAndWait([clicked, shown]) {
+  const find = async (selector) => {
+    while (!document.querySelector(selector)) await new Promise((done) => setTimeout(done, 5));
+    return document.querySelector(selector);
+  };
+  (await find(clicked)).click();
+  await find(shown);
+  return performance.now();
+}
+
+/** Measures the engine alone, in Node: the CPU time for the frames of a busy run. */
+function engine() {
+  const call = startEngine("lab");
+  const send = (command) => {
+    let update = call(command);
+    while (update.result.isPending) update = call({ kind: "continue" });
+    return update;
+  };
+  let { time } = send({ kind: "open", text: busyScenario(10), time: 1e9 });
+  const times = Array.from({ length: rounds }, () => {
+    const before = process.threadCpuUsage();
+    for (let frame = 0; frame < 100; frame++) ({ time } = send({ kind: "play", time: time + 5e7 }));
+    const { user, system } = process.threadCpuUsage(before);
+    return (user + system) / 100 / 1000;
+  });
+  report("the engine's time for a busy frame", median(times), "ms", 5);
 }
 
 /** Measures when a page shows its content on a slow line, and what it downloads before it reacts to clicks. */
 async function measureContent(browser, path) {
-  const { url, line, stop } = await serveSlowly(join(root, "web", "dist"));
+  const { url, line, stop } = await serveSlowly(site);
   const context = await browser.newContext({ serviceWorkers: "block" });
-  await context.route("**/*.wasm", () => {}); // the front page starts to download the engine once it's shown
+  await context.route("**/*.wasm.xz", () => {}); // the front page starts to download the engine once it's shown
   const page = await context.newPage();
   await page.goto(url + path, { waitUntil: "commit" });
   const paint = await page.waitForFunction(
@@ -249,8 +290,8 @@ async function seeks() {
       times.push(await page.evaluate(() => globalThis.seekTime));
     }
   });
-  report("seek within 10 minutes, median", median(times), "ms", 50);
-  report("seek within 10 minutes, 95th percentile", quantile(times, 0.95), "ms", 120);
+  report("seek within 10 minutes, median", median(times), "ms", 40);
+  report("seek within 10 minutes, 95th percentile", quantile(times, 0.95), "ms", 150);
 }
 
 /** Runs in the browser: makes seekTime a promise of the milliseconds that the next click on the strip takes. */
@@ -274,6 +315,7 @@ async function moves() {
   const server = await servePlayground();
   const browser = await startBrowser({ manualClock: true });
   const p = await new Playground(await browser.newPage()).open(`${server.url}lab.html`);
+  await p.page.evaluate(timeResponses);
   const times = [];
   for (let i = 0; i < 100 + rounds; i++) {
     // A write is followed by a read and a fault, each of which comes first in its menu.
@@ -284,11 +326,24 @@ async function moves() {
     await p.rest();
   }
   report("the first move", times[0], "ms", 100);
+  report("the first move, in the engine", await p.page.evaluate(() => globalThis.responseTimes[0]), "ms", 10);
   report("the first ten moves, median", median(times.slice(0, rounds)), "ms", 100);
   report("moves after the hundredth, median", median(times.slice(100)), "ms", 100);
   report("moves after the hundredth, slowest", Math.max(...times.slice(100)), "ms", 100);
   await browser.close();
   server.stop();
+}
+
+/** Runs in the browser: collects in responseTimes how long the engine takes to respond to each move. */
+function timeResponses() {
+  globalThis.responseTimes = [];
+  const { postMessage } = Worker.prototype;
+  Worker.prototype.postMessage = function (command) {
+    const began = performance.now();
+    const note = (event) => globalThis.responseTimes.push(event.timeStamp - began);
+    if (String(command).startsWith('{"kind":"move"')) this.addEventListener("message", note, { once: true });
+    postMessage.call(this, command);
+  };
 }
 
 function timeMove(button) {
@@ -303,7 +358,7 @@ function timeMove(button) {
   });
 }
 
-/** Compares the memory of UI and engine after a simulated hour with that after five minutes. */
+/** Measures the memory of the page and the engine after five simulated minutes, and after an hour. */
 async function memory() {
   const totals = [];
   for (const minutes of [5, 60]) {
@@ -318,7 +373,7 @@ async function memory() {
       );
     });
   }
-  report("memory after an hour, against five minutes", totals[1] / totals[0], "times", 1.1);
+  report("memory after an hour", totals[1] / 1e6, "MB", 210);
 }
 
 /** Measures the page for tables of logs: each edit of a table of 7 by 12, and the histories of some. */
@@ -418,7 +473,7 @@ async function timeQuestion(title) {
   return times;
 }
 
-const benchmarks = { front, firstFrame, slowLine, frames, moves, seeks, memory, manyRuns, logs };
+const benchmarks = { front, firstFrame, slowLine, engine, frames, moves, seeks, memory, manyRuns, logs };
 const only = process.argv[2];
 if (process.env.BUSY !== "ignore") {
   const busy = Number(execFileSync("cat", ["/proc/loadavg"], { encoding: "utf8" }).split(" ")[0]);

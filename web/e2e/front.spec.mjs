@@ -33,9 +33,10 @@ test("front page: three quick clicks stop the cluster, but lose nothing", async 
   await p.openFront();
   await p.withEngineHeld(() => button(page, "Crash the leader").click({ clickCount: 3 }));
   await p.runUntilShown(".state", "No quorum: only 2 of 5");
-  await button(page, "Restart them").click();
+  await p.withEngineHeld(() => button(page, "Restart them").dblclick());
   await p.runUntilShown(".state[aria-busy=false]", "now leads");
   await expect(page.locator(".demo .f-scene > svg")).toHaveAccessibleName(/(pizza.*){5}/);
+  await expect(page.locator(".state")).not.toContainText("Skipped");
 });
 
 test("front page: its figure works on a slide, by keyboard and without motion", async ({ page, p }) => {

@@ -10,7 +10,9 @@ import { serveStatic } from "./static.mjs";
  * An alarm, a tenth above the measured size. Don't bend the code to stay below it: if a feature needs more, raise
  * it, and give the reason in the commit.
  */
-const maxVisitBytes = 4_000_000;
+const maxVisitBytes = 3_200_000;
+
+const site = join(root, "bin", "site");
 
 test.use({ expectedErrors: /Failed to load resource/ });
 
@@ -29,50 +31,99 @@ for (const [path, first, then] of [
   });
 }
 
-test("while the engine loads, the button shows progress, and three clicks crash one leader", async ({
-  page,
-  site,
-  servers,
-}) => {
-  let release;
-  const released = new Promise((resolve) => {
-    release = resolve;
-  });
-  const server = await serveStatic(join(root, "web", "dist"), "/", async (response, body) => {
-    const middle = response.req.url.endsWith(".wasm") ? Math.ceil(body.length * 0.425) : body.length;
+/** Serves the hosted site, but only 42.5% of the engine until `release` is called. */
+async function serveStalled(servers) {
+  const { promise, resolve: release } = Promise.withResolvers();
+  const server = await serveStatic(site, "/", async (response, body) => {
+    const middle = response.req.url.endsWith(".xz") ? Math.ceil(body.length * 0.425) : body.length;
     response.write(body.subarray(0, middle));
-    if (middle < body.length) await released;
+    if (middle < body.length) await promise;
     response.end(body.subarray(middle));
   });
-  servers.add(server);
+  return { url: servers.add(server).url, release };
+}
 
-  await page.goto(`${server.url}lab.html`);
-  await expect(page.getByRole("progressbar")).toHaveAttribute("value", /^0.42/);
-  await page.goto(server.url);
-  await expect(page.locator(".primary-button progress")).toBeVisible();
-  await page.locator(".primary-button").click({ clickCount: 3 });
-  await expect(page.locator(".primary-button")).toHaveText("Loading … 42%");
-  await expect(page.locator(".state")).toContainText("S1 will crash as soon as");
+test.describe("while the engine loads", () => {
+  test.use({ manualClock: false });
 
-  release();
-  await expect(page.locator(".primary-button")).toHaveText("Crash the leader");
-  await site.runUntilShown(".state[aria-busy=false]", "now leads term 2");
-  await expect(page.locator(".demo .f-member.down")).toHaveCount(1);
+  test("the front page plays two clicks, and a third shows progress and waits", async ({ page, servers }) => {
+    const { url, release } = await serveStalled(servers);
+    await page.goto(url);
+    await page.locator(".primary-button").click();
+    await expect(page.locator(".state[aria-busy=false]")).toContainText("S2 now leads term 2");
+    await page.getByRole("button", { name: "Crash S4" }).click();
+    await expect(page.locator(".demo .f-member.down")).toHaveCount(2);
+
+    await page.getByRole("button", { name: "Restart S1" }).dblclick();
+    await expect(page.locator(".primary-button")).toHaveText(/^Loading … [1-9]\d%$/);
+    await expect(page.locator(".state")).toContainText("once the simulator has loaded");
+    release();
+    await expect(page.locator(".primary-button")).toHaveText("Crash the leader");
+    await expect(page.locator(".demo .f-member.down")).toHaveText([/^S4/]);
+    await expect(page.locator(".state")).not.toContainText("Skipped");
+  });
+
+  for (const [menu, item, story] of [
+    [null, "Write pizza", "acknowledges pizza"],
+    ["More for Bob", "Read", "Bob reads"],
+    ["S1", "Crash", "wins term 2"],
+    ["S3", "Cut off", "Cut off S3"],
+  ]) {
+    test(`the lab plays ${item}, and a second action waits`, async ({ page, p, servers }) => {
+      const { url, release } = await serveStalled(servers);
+      await page.goto(`${url}lab.html`);
+      if (menu) await p.button(menu).click();
+      await p.button(item, page.locator(menu ? ".menu" : ".lab")).click();
+      await expect(p.story()).toContainText(story);
+
+      await page.getByLabel("Command").fill("put second 1");
+      await page.keyboard.press("Enter");
+      await expect(p.notice().getByRole("progressbar")).toHaveAttribute("value", /^0\.[1-9]/);
+      release();
+      await expect(p.story()).toContainText(/^1.*2Ann writes second = 1/);
+      await expect(p.notice()).toHaveCount(0);
+    });
+  }
+
+  test("lesson 1 plays any two moves", async ({ page, servers }) => {
+    const { url } = await serveStalled(servers);
+    await page.goto(`${url}lessons.html#01-two-answers`);
+    await makeMove(page, "write Bob sushi S3");
+    await expect(page.locator(".story-steps .current")).toContainText("S3 replies OK");
+    await makeMove(page, "read Ann S1");
+    await expect(page.getByRole("button", { name: "Find a fix" })).toBeVisible();
+  });
+});
+
+test("the lab works without its recording, and with a damaged engine only after a retry", async ({
+  page,
+  servers,
+}) => {
+  let isDamaged = true;
+  const server = await serveStatic(site, "/", (response, body) => {
+    const { url } = response.req;
+    response.end(url.endsWith(".json") || (url.endsWith(".xz") && isDamaged) ? body.subarray(0, 5000) : body);
+  });
+  await page.goto(`${servers.add(server).url}lab.html`);
+  await expect(page.getByRole("alert")).toContainText("couldn’t be loaded");
+  isDamaged = false;
+  await page.getByRole("button", { name: "Try again" }).click();
+  await expect(page.locator(".lab")).toBeVisible();
 });
 
 test.describe(() => {
   test.use({ serviceWorkers: "allow", manualClock: false });
 
-  test("a visit downloads one engine, and stays below its limit", async ({ page, site, p, servers }) => {
+  test("a visit downloads one engine, and stays below its limit", async ({ page, p, servers }) => {
     test.skip(Boolean(process.env.UNKNOWN_GO), "tools/slim does not know this release of Go");
     const files = new Map();
-    const server = await serveStatic(join(root, "web", "dist"), "/", (response, body) => {
+    const server = await serveStatic(site, "/", (response, body) => {
       files.set(response.req.url, body);
       response.end(body);
     });
     servers.add(server);
 
-    await site.openFront(server.url);
+    await p.openFront(server.url);
     await page.evaluate(() => navigator.serviceWorker.ready); // it has downloaded the other pages
 
     // The lesson's file does not have the result of this move, so the engine must compute it.
@@ -82,7 +133,9 @@ test.describe(() => {
 
     await p.open(`${server.url}lab.html`);
 
-    expect([...files.keys()].filter((name) => name.endsWith(".wasm"))).toHaveLength(1);
+    expect([...files.keys()].filter((name) => name.includes(".wasm"))).toEqual([
+      expect.stringMatching(/xz$/),
+    ]);
     const sizes = [...files].map(([name, body]) => [name, gzipSync(body).length]);
     const total = sizes.reduce((sum, [, size]) => sum + size, 0);
     console.log(`the visit downloads ${total} bytes with gzip`);
@@ -90,10 +143,10 @@ test.describe(() => {
   });
 });
 
-test("castaway play and make play compress the engine", async ({ page, site, baseURL, servers }) => {
+test("castaway play and make play compress the engine", async ({ page, p, baseURL, servers }) => {
   for (const url of [baseURL, servers.add(await serveLikeMakePlay()).url]) {
     const engine = page.waitForResponse(/\.wasm$/);
-    await site.openFront(url);
+    await p.openFront(url);
     expect(await (await engine).headerValue("Content-Encoding"), url).toBe("gzip");
   }
 });

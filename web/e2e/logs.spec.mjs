@@ -120,6 +120,9 @@ test("on a phone, a wrong answer gets its counterexample", async ({ page }) => {
 
   await button(page, "Watch it happen").click();
   await expect(explanation(page)).toContainText("is gone from every log");
+  await page.goBack();
+  await button(page, "Watch it happen").click();
+  await expect(page).toHaveURL(/seed=b1&run=/);
   for (const name of ["Back to the table", String(safe), "Check"]) await button(page, name).click();
   await expect(explanation(page)).toContainText("That is right.");
   await button(page, "Next table").click();

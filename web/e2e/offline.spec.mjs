@@ -5,13 +5,16 @@ import { root } from "./browser.mjs";
 import { test as base, expect } from "./fixtures.mjs";
 import { serveStatic } from "./static.mjs";
 
-const dist = join(root, "web", "dist");
+const site = join(root, "bin", "site");
+
+const copySite = (folder) =>
+  cpSync(site, folder, { recursive: true, filter: (path) => !path.endsWith("castaway.html") });
 
 const test = base.extend({
   /** A copy of the site under a sub-path. Replace `send` to make its server misbehave. */
   host: async ({ servers }, use, testInfo) => {
     const host = { folder: testInfo.outputPath("site"), send: (response, body) => response.end(body) };
-    cpSync(dist, host.folder, { recursive: true });
+    copySite(host.folder);
     const server = await serveStatic(host.folder, "/some/where/", (...args) => host.send(...args));
     await use(Object.assign(host, servers.add(server)));
     rmSync(host.folder, { recursive: true });
@@ -40,7 +43,7 @@ function publishUpdate(folder) {
     const path = join(folder, name);
     if (/\.(html|js)$/.test(name)) {
       const text = rehash(readFileSync(path, "utf8"));
-      writeFileSync(path, name === "sw.js" ? text.replace(/"version":"\w+"/, '"version":"next"') : text);
+      writeFileSync(path, name === "sw.js" ? text.replace(/version:(["`])\w+["`]/, 'version:"next"') : text);
     }
     renameSync(path, join(folder, rehash(name)));
   }
@@ -199,7 +202,7 @@ for (const moment of ["during", "after"]) {
     const held = [];
     host.send = (response, body) =>
       response.req.url.endsWith("/lab.html") ? held.push(() => response.end(body)) : response.end(body);
-    cpSync(dist, host.folder, { recursive: true });
+    copySite(host.folder);
     await page.evaluate(async () => void (await navigator.serviceWorker.ready).update());
     await expect.poll(() => held.length).toBe(1);
     const restored = context.serviceWorkers().at(-1);
@@ -222,3 +225,14 @@ for (const moment of ["during", "after"]) {
     expect(await versionCaches(tab)).toEqual(original);
   });
 }
+
+test("a guide that hasn't been visited says that it needs a connection", async ({ page, p, host }) => {
+  await p.open(`${host.url}lab.html`);
+  await expectCached(page, /castaway-.*wasm$/);
+  await p.open(`${host.url}lab.html`);
+  host.stop();
+  await page.getByRole("link", { name: "Docs" }).click();
+  await expect(page.getByRole("heading")).toHaveText("You’re offline");
+  await page.getByRole("link", { name: "the lab" }).click();
+  await expect(page.locator(".lab")).toBeVisible();
+});

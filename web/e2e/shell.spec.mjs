@@ -279,18 +279,18 @@ test("an engine that crashes or hangs can be started again", async ({ page, p })
 });
 
 for (const url of ["./", "lab.html"]) {
-  test(`a panic on ${url} gives a message and a link to the run`, async ({ page, other }) => {
+  test(`a panic on ${url} gives a message and a link to the run`, async ({ page, p, other }) => {
     // The engine's side is TestPanic in wasm/internal/session.
     await interceptEngine(page, (engine, command) => {
       const frame = engine(command);
-      if (!command.includes('"example"')) return frame;
+      if (!command.includes('"play"')) return frame;
       const { link } = JSON.parse(engine(`{"kind":"share"}`)).result;
       return JSON.stringify({
         result: { panicked: true, link, problem: { text: "this is a bug in Castaway" } },
       });
     });
     await page.goto(url);
-    await expect(page.getByRole("alert")).toContainText("this is a bug in Castaway");
+    await p.runUntilShown("[role=alert]", "this is a bug in Castaway");
     await other.open(await page.getByRole("link", { name: "link to the run" }).evaluate((a) => a.href));
     await expect(other.page.locator("body")).not.toContainText("can’t be opened");
     await expect(other.page).toHaveURL(/lab\.html#s=2\./);

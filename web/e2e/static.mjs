@@ -39,13 +39,18 @@ export function serveStatic(folder, path = "/", send = (response, body) => respo
 export async function serveSlowly(folder) {
   const line = { bytes: 0, freeAt: 0 };
   const server = await serveStatic(folder, "/", async (response, body) => {
-    const [gzipped] = await Promise.all([promisify(gzip)(body), sleep(150)]);
-    if (response.req.url.endsWith(".wasm")) response.setHeader("Content-Type", "application/wasm");
-    response.writeHead(200, { "Content-Encoding": "gzip", "Cache-Control": "max-age=600" });
-    for (let at = 0; at < gzipped.length && !response.destroyed; at += 8000) {
-      const packet = gzipped.subarray(at, at + 8000);
-      line.freeAt = Math.max(line.freeAt, performance.now()) + packet.length / 200;
-      await sleep(line.freeAt - performance.now());
+    const isPacked = response.req.url.endsWith(".xz");
+    const [sent] = await Promise.all([isPacked ? body : promisify(gzip)(body), sleep(150)]);
+    response.writeHead(200, {
+      ...(!isPacked && { "Content-Encoding": "gzip" }),
+      "Cache-Control": "max-age=600",
+    });
+    for (let at = 0; at < sent.length && !response.destroyed; at += 8000) {
+      const packet = sent.subarray(at, at + 8000);
+      // Only a body's first packet can find the line idle. A later one makes up for a timer that has fired late.
+      if (at === 0) line.freeAt = Math.max(line.freeAt, performance.now());
+      line.freeAt += packet.length / 200;
+      await sleep(Math.max(0, line.freeAt - performance.now()));
       line.bytes += packet.length;
       response.write(packet);
     }

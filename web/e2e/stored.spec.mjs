@@ -222,7 +222,6 @@ test.describe("0.3", () => {
     await tab.useTool("Recent runs");
     await tab.press(versions(tab.page).filter({ hasText: "put mine 1" }));
     await tab.show("Many runs");
-    await tab.choose("Edit variants");
     await expect(tab.editor()).toHaveValue(expected.variants.text);
     await tab.choose("Cancel");
     await tab.choose("Edit variants");

@@ -12,6 +12,10 @@ const versions = (page) => page.locator(".version > span");
 const stored = (page) => page.evaluate(() => ({ ...localStorage }));
 const openLab = async (context, url) => new Playground(await context.newPage()).open(url);
 
+async function expectKept(page, values) {
+  expect(Object.values(await stored(page))).toEqual(expect.arrayContaining(Object.values(values)));
+}
+
 /** Closes a tab as a visitor would, so that its pagehide handlers run. */
 async function close(page) {
   await Promise.all([page.waitForEvent("close"), page.close({ runBeforeUnload: true })]);
@@ -92,7 +96,9 @@ test.describe("the lab", () => {
 
       const next = new Playground(await context.newPage());
       for (const i of order) await close(tabs[i].page);
-      await expectRuns(await next.open(), ["put both 1, put tab 1", "put both 1, put tab 0"]);
+      await (await next.open()).useTool("Recent runs");
+      const names = async () => (await versions(next.page).allTextContents()).sort();
+      await expect.poll(names).toEqual(["put both 1, put tab 0", "put both 1, put tab 1"]);
     });
   }
 
@@ -125,6 +131,46 @@ test.describe("the lab", () => {
     await button(row, "Discard for good").click();
     await reload(p);
     await expectRuns(p, ["isolate S3", /crash/, /put question 1$/]);
+  });
+
+  test("the front page's run is in the lab, however the visitor gets there", async ({ p, page, context }) => {
+    await p.open();
+    await p.type("put earlier 1");
+    await p.openFront();
+    await button(page, "Crash the leader").click();
+    await p.runUntilShown(".state[aria-busy=false]", "now leads");
+    const link = await page.getByRole("link", { name: "Continue in the lab" }).evaluate((a) => a.href);
+    await expect((await openLab(context, link)).story()).toContainText(/Crash S1.*wins term 2/);
+
+    await page.reload();
+    await page.getByRole("link", { name: "Lab", exact: true }).click();
+    await expect(p.story()).toContainText(/Crash S1.*wins term 2/);
+    await expectRuns(p, [/crash leader$/, "put earlier 1"]);
+  });
+
+  test("a download has what is on the screen, and a reload stays in its view", async ({ p, page }) => {
+    const save = async () => {
+      await p.useTool("Share");
+      return download(page, p.button("Save as a scenario", page.locator(".menu")));
+    };
+    await p.open();
+    await p.type("put base one");
+    await p.show("Scenario");
+    await p.editor().fill("# unrun");
+    await reload(p);
+    await expect(p.editor()).toHaveValue("# unrun");
+    expect(await save()).toBe("# unrun");
+
+    await p.show("Cluster");
+    await p.type("put later move");
+    expect(await save()).toMatch(/put base one.*put later move/s);
+    await p.press(page.getByRole("slider"));
+    await page.getByRole("slider").press("Home");
+    await p.useTool("Share");
+    await expect(page.locator(".menu")).toContainText("includes the actions after this moment");
+    await p.key("Escape");
+    await p.choose("See the text you haven’t run yet");
+    await expect(page.locator(".scenario")).toContainText("You haven’t run this text yet");
   });
 
   test("a single move outlasts a pasted run with the same settings", async ({ p }) => {
@@ -279,7 +325,7 @@ test.describe("the lab", () => {
     await expect(changed.notice()).toContainText("can’t be opened");
     await changed.type("put more 1");
     await reload(changed);
-    expect(await stored(changed.page)).toMatchObject(unreadable);
+    await expectKept(changed.page, unreadable);
   });
 
   test("edited variants outlast the table, a reload, and the tab", async ({ p, page, context }) => {
@@ -296,7 +342,6 @@ test.describe("the lab", () => {
     await button(page, "Edit variants").click();
     await expect(p.editor()).toHaveValue(text);
     await reload(p);
-    await edit(p);
     await expect(p.editor()).toHaveValue(text);
     await button(page, "Run").click();
     await expect(p.editor()).toHaveCount(0);
@@ -304,7 +349,7 @@ test.describe("the lab", () => {
     await p.editor().fill(`${text}with not run yet`);
 
     const next = await openLab(context);
-    await edit(next);
+    await next.show("Many runs");
     await expect(next.editor()).toHaveValue(`${text}with not run yet`);
     await next.page.getByText("Saved variants (1)").click();
     await checkLooks(next.page, "variants");
@@ -391,6 +436,9 @@ test.describe("the course", () => {
     await expect(next.getByLabel("Hand in this link")).toHaveValue(link);
 
     await button(next, "Start over").click();
+    await expect(steps(next)).toHaveCount(0);
+    await expect(next.getByLabel("Hand in this link")).toHaveValue(link);
+    await expect((await openTab(context, url)).getByLabel("You’ve solved this before")).toHaveValue(link);
     await play(second, "cut S2");
     await close(second);
     const friend = await openTab(context, `${url}&moves=cut-S3`);
@@ -437,7 +485,7 @@ test.describe("the course", () => {
     await page.goto("lessons.html#exercise-counter");
     await page.getByLabel("increment: then").fill("put n 1");
     await expect(page.getByText("Saved work (2)")).toBeVisible();
-    expect(await stored(page)).toMatchObject(unreadable);
+    await expectKept(page, unreadable);
   });
 
   test("two tabs keep both answers, and a refuted one can be handed in", async ({ context }) => {
@@ -476,7 +524,7 @@ test.describe("the course", () => {
     });
   }
 
-  test("Figure 2 saves a link's answers, but never over newer ones", async ({ context }) => {
+  test("Figure 2 opens the sheet that was edited last, and keeps the other answers", async ({ context }) => {
     const values = (page) => page.getByRole("textbox").evaluateAll((all) => all.map((f) => f.value));
     const sheet = "lessons.html#rules&only=forget-vote,free-to-vote,quorum";
     const bookmark = `${sheet}&forget-vote=old1&free-to-vote=old2&quorum=old3`;
@@ -495,13 +543,68 @@ test.describe("the course", () => {
     const old = await openTab(context, bookmark);
     await old.getByRole("textbox").nth(2).pressSequentially("xy");
     const next = await openTab(context, sheet);
-    await expect.poll(() => values(next)).toEqual(["new1", "new2", expect.stringContaining("xy")]);
-    await next.getByText("Other saved answers (1)").last().click();
+    await expect.poll(() => values(next)).toEqual(["old1", "old2", expect.stringContaining("xy")]);
+    for (const list of await next.getByText("Other saved answers").all()) await list.click();
+    await expect(versions(next)).toContainText(["new1", "new2", "new3"]);
     await checkLooks(next, "other-answers");
     await versions(next).getByText("new3").click();
-    await expect.poll(() => values(next)).toEqual(["new1", "new2", "new3"]);
+    await expect.poll(() => values(next)).toEqual(["old1", "old2", "new3"]);
     const last = await openTab(context, sheet);
-    await expect.poll(() => values(last)).toEqual(["new1", "new2", "new3"]);
+    await expect.poll(() => values(last)).toEqual(["old1", "old2", "new3"]);
+  });
+
+  test("Figure 2 confirms a returning student's answers, and an erased one stays erased", async ({
+    context,
+  }) => {
+    const url = "lessons.html#rules&only=forget-vote,quorum";
+    const first = await openTab(context, url);
+    await first.getByRole("textbox").nth(0).fill("true");
+    await first.getByRole("textbox").nth(1).fill("votes > members / 2");
+    await expect(first.locator(".w-score")).toContainText("No answer has been checked yet");
+    await close(first);
+
+    const second = await openTab(context, url);
+    await expect(second.locator(".w-score")).toContainText("1 of 2 match the paper, and 1 isn’t checked yet");
+    await second.getByRole("textbox").nth(0).fill("");
+    await second.goto("learn.html");
+    await second.goto(url);
+    for (const page of [second, await openTab(context, url)]) {
+      await expect(page.getByRole("textbox").nth(0)).toHaveValue("");
+      await page.getByText("Other saved answers (1)").click();
+      await expect(page.locator(".version")).not.toContainText("open now");
+    }
+  });
+
+  test("Learn follows the lessons in other tabs", async ({ context }) => {
+    const learn = await openTab(context, "learn.html");
+    await expect(learn.getByRole("link", { name: "Start: Invent Raft" })).toBeVisible();
+    const lesson = await openTab(context, "lessons.html#02-lost-write");
+    await play(lesson, "cut S1");
+    await expect(learn.getByRole("link", { name: "Continue: Invent Raft" })).toHaveAttribute(
+      "href",
+      /02-lost/,
+    );
+    await lesson.evaluate(() => localStorage.setItem("castaway.lessons", "02-lost-write"));
+    await expect(learn.locator("li.done")).toHaveCount(1);
+  });
+
+  test("replacing the whole text starts a new table, and editing it doesn't", async ({ context }) => {
+    const page = await openTab(context, "logs.html");
+    await button(page, "Edit as text").click();
+    await page.getByRole("textbox").fill("1\n1\n2");
+    await expect(page).toHaveURL(/t=1\/1\/2$/);
+    await page.keyboard.type(" 2");
+    await expect(page).toHaveURL(/t=1\/1\/2\.2$/);
+    await page.getByRole("textbox").fill("3\n3\n3");
+    await expect(page).toHaveURL(/t=3\/3\/3$/);
+    await page.reload();
+    await page.getByText("Saved tables").click();
+    await expect(versions(page)).toHaveText([/3.*3.*3/, /1.*1.*2 2/]);
+
+    await versions(page).last().click();
+    await button(page, "Undo").click();
+    await button(page, "Start a new table").click();
+    await expect(versions(page)).toHaveCount(2);
   });
 
   test("a table outlasts practice, examples, and links, and so does malformed text", async ({ context }) => {

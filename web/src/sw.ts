@@ -5,6 +5,8 @@
 // in charge until its last tab closes, even though it's already serving the new pages. A worker therefore reads the
 // caches of all versions, and it accepts files that its own version doesn't list.
 
+import { fetchPacked } from "./engine/unpack";
+
 /** The part of a service worker's global scope that this file uses. */
 interface WorkerScope {
   registration: { scope: string };
@@ -23,8 +25,6 @@ interface FetchEvent extends ExtendableEvent {
   request: Request;
   respondWith(response: Promise<Response>): void;
 }
-
-export {};
 
 declare const __PRECACHE__: { version: string; files: string[]; pages: string[]; onDemand: string[] };
 /** The pattern in shared/lab-fragment.ts. */
@@ -85,7 +85,7 @@ async function precache(): Promise<void> {
   // version might still have a cache that is older than the withdrawn version's.
   if (names.at(-1) !== versionCache) await caches.delete(versionCache);
   const cache = await caches.open(versionCache);
-  await cache.addAll([...freshPages, ...wanted.map((file) => root + file)]);
+  await addAll(cache, [...freshPages, ...wanted.map((file) => new Request(root + file))]);
 }
 
 /** Deletes the caches of older versions, after taking over the files that they have kept for this one. */
@@ -108,7 +108,19 @@ async function keep(urls: string[]): Promise<void> {
   }
 
   const cache = await caches.open(urls.some(isGuide) ? guideCache : versionCache);
-  await cache.addAll([...missing]);
+  await addAll(
+    cache,
+    [...missing].map((url) => new Request(url)),
+  );
+}
+
+/** The hosted site has its modules as xz. The cache has them unpacked, so that later visits start sooner. */
+const isPacked = ({ url }: Request) => import.meta.env.MODE === "site" && url.endsWith(".wasm");
+
+/** Like Cache.addAll, but unpacks the modules. Their names are unique, so a failure may leave some behind. */
+async function addAll(cache: Cache, requests: Request[]): Promise<void> {
+  for (const { url } of requests.filter(isPacked)) await cache.put(url, await fetchPacked(url));
+  await cache.addAll(requests.filter((request) => !isPacked(request)));
 }
 
 /** Returns the newest cached copy of a file. */
@@ -122,13 +134,13 @@ async function findCached(url: string): Promise<Response | undefined> {
 }
 
 async function cacheFirst(request: Request): Promise<Response> {
-  return (await findCached(request.url)) ?? fetch(request);
+  return (await findCached(request.url)) ?? (isPacked(request) ? fetchPacked(request.url) : fetch(request));
 }
 
 /** Prefers the network, so that an update appears at once, unless the connection or the server is failing. */
 async function networkFirst(request: Request): Promise<Response> {
   const substitute = (await findCached(request.url)) ?? redirectToParent(request.url);
-  if (!substitute) return fetch(request);
+  if (!substitute) return request.mode === "navigate" ? fetch(request).catch(offlinePage) : fetch(request);
 
   const timeout = new AbortController();
   const timer = setTimeout(() => timeout.abort(), networkTimeoutMs);
@@ -141,6 +153,16 @@ async function networkFirst(request: Request): Promise<Response> {
   } finally {
     clearTimeout(timer);
   }
+}
+
+/** Returns what to show instead of a page that can't be loaded and hasn't been visited. */
+function offlinePage(): Response {
+  const html = `<!doctype html><html lang="en"><meta charset="utf-8"><title>Offline · Castaway</title>
+    <meta name="viewport" content="width=device-width"><meta name="color-scheme" content="light dark">
+    <body style="margin: 2rem; font: 1.125rem/1.5 system-ui, sans-serif"><main><h1>You’re offline</h1>
+    <p>A guide works offline only once you’ve visited it. Reload this page when you’re connected again.</p>
+    <p>Until then, try <a href="${root}lab.html">the lab</a> or <a href="${root}learn.html">the lessons</a>.</p>`;
+  return new Response(html, { status: 503, headers: { "Content-Type": "text/html" } });
 }
 
 /**

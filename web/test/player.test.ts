@@ -1,4 +1,5 @@
 import { expect, it } from "vitest";
+import { RecordedEngine } from "../src/engine/recorded";
 import type { BeatKind, Command } from "../src/engine/types";
 import { Player } from "../src/shared/player";
 
@@ -16,7 +17,7 @@ async function playerOf(kind: BeatKind, isWaitMove = false) {
       beat: { kind, until: time + 1, seconds: 0.5, timers: [], isWaitMove },
     };
   };
-  const player = new Player({ call, stop() {} });
+  const player = new Player(new RecordedEngine({ call, stop() {} }, new Promise(() => {})));
   await player.send({ kind: "example" });
 
   const play = async (seconds: number) => {

@@ -156,7 +156,6 @@ func (run *Run) addLevelViews(isDare bool) error {
 		return err
 	}
 
-	var wanted [][]string
 	for count := range len(run.Script) + 1 {
 		v, err := game.View(level.Query{Moves: run.Script[:count]})
 		if err != nil {
@@ -166,29 +165,7 @@ func (run *Run) addLevelViews(isDare bool) error {
 			return fmt.Errorf("the attack must win with its last move and no sooner: check move %d", count)
 		}
 		if count == 0 || isDare {
-			wanted = append(wanted, run.Script[:count:count])
-		}
-	}
-
-	// A level without faults is a visitor's first, and is so small that two taps need not wait for the engine.
-	tapsAhead := 0
-	if isDare && len(run.Level.Features) == 0 {
-		tapsAhead = 2
-	}
-	for ; len(wanted) > 0; wanted = wanted[1:] {
-		moves := wanted[0]
-		if slices.ContainsFunc(run.Views, func(k KnownView) bool { return slices.Equal(k.Moves, moves) }) {
-			continue
-		}
-		v, err := game.View(level.Query{Moves: moves})
-		if err != nil {
-			return err
-		}
-		run.Views = append(run.Views, KnownView{moves, *v})
-		for _, offer := range v.Offers {
-			if len(moves) < tapsAhead {
-				wanted = append(wanted, append(slices.Clip(moves), offer))
-			}
+			run.Views = append(run.Views, KnownView{run.Script[:count], *v})
 		}
 	}
 	return nil

@@ -1,28 +1,12 @@
 import { startService } from "./load";
-import type { WorkerMessage } from "./protocol";
+import { encodeCommand, type Service, type WorkerMessage } from "./protocol";
 import type { Command, Frame } from "./types";
-
-/**
- * The Go simulator, as the UI sees it. call executes a command and returns a frame: the simulation state to
- * display. After a fatal error, every call rejects with that error.
- */
-export interface Engine {
-  call(command: Command): Promise<FrameUpdate>;
-  stop(): void;
-}
-
-/**
- * Encodes a command as JSON. The engine accepts only integers, but times computed from pixels have fractions.
- */
-function encodeCommand(command: unknown): string {
-  return JSON.stringify(command, (_, value) => (typeof value === "number" ? Math.trunc(value) : value));
-}
 
 /**
  * Runs the Go simulator as WebAssembly in a Web Worker.
  * Given another worker, it exchanges other commands C and responses R with it.
  */
-export class WorkerEngine<C = Command, R = FrameUpdate> {
+export class WorkerEngine<C = Command, R = FrameUpdate> implements Service<C, R> {
   readonly #worker: Worker;
   /** The calls that await a response, oldest first. The worker responds in order. */
   readonly #pending: { resolve: (response: R) => void; reject: (error: Error) => void }[] = [];

@@ -1,7 +1,9 @@
 import { signal } from "@preact/signals";
 import wasm from "../../engine/castaway.wasm?url";
-import type { Service, StartMessage } from "./protocol";
+import type { ServiceName, StartMessage, UnpackerMessage } from "./protocol";
+import type { Recording } from "./recorded";
 import { trustedScriptUrl } from "./trusted-types";
+import unpacker from "./unpacker.ts?worker&url";
 import worker from "./worker.ts?worker&url";
 
 /**
@@ -74,7 +76,9 @@ async function compile(name: string, url: string, onProgress: (progress: number)
     );
   }
 
-  const response = await fetch(url);
+  // A service worker unpacks the module itself, and keeps the result.
+  const needsUnpacker = import.meta.env.MODE === "site" && !navigator.serviceWorker?.controller;
+  const response = needsUnpacker ? fetchWithUnpacker(url) : await fetch(url);
   if (!response.ok) throw new Error(`status ${response.status}`);
 
   // Browsers cache the compiled code only for the original response, so a copy is counted.
@@ -93,8 +97,27 @@ async function compile(name: string, url: string, onProgress: (progress: number)
   return compiled;
 }
 
+function fetchWithUnpacker(url: string): Response {
+  const started = new Worker(trustedScriptUrl(unpacker), { type: "module", name: "unpacker" });
+  started.postMessage({ url });
+  const start = (stream: ReadableStreamDefaultController<Uint8Array>) => {
+    started.onerror = () => stream.error(new Error("its worker could not be started"));
+    started.onmessage = ({ data }: MessageEvent<UnpackerMessage>) => {
+      if (data.kind === "bytes") stream.enqueue(data.bytes);
+      else if (data.kind === "end") stream.close();
+      else stream.error(new Error(data.reason));
+    };
+  };
+  return new Response(new ReadableStream({ start }), { headers: { "Content-Type": "application/wasm" } });
+}
+
+/** Downloads a recording. The single file can't fetch one, and its engine doesn't have to be downloaded. */
+export async function loadRecording(url: string): Promise<Recording> {
+  return isSingleFile() ? { states: [], values: [] } : (await fetch(url)).json();
+}
+
 /** Returns a new Web Worker that provides a service of the simulator. All services share one download. */
-export function startService(service: Service): Worker {
+export function startService(service: ServiceName): Worker {
   return startWorker(loadModule("castaway", wasm), [service]);
 }
 

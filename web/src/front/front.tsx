@@ -1,4 +1,4 @@
-import { signal } from "@preact/signals";
+import type { Frame } from "../engine/types";
 import { EmbedButton } from "../shared/embed-button";
 import { Scene, type SceneProps } from "../shared/figure/scene";
 import { Icon, type Target } from "../shared/figure/targets";
@@ -7,9 +7,11 @@ import { membersWith } from "../shared/pictures";
 import { type Player, pictureAt } from "../shared/player";
 import { pageUrl } from "../shared/site";
 import { SiteFooter, SiteHeader } from "../shared/site-header";
+import { unsaved } from "../shared/storage";
+import { act } from "./moves";
 import { Uses } from "./uses";
 
-/** What the page shows until the engine has arrived. It is the same as the engine's first frame. */
+/** What the page shows until its script has run. It is the same as the engine's first frame. */
 const opening: SceneProps = {
   now: 0,
   cluster: {
@@ -58,25 +60,19 @@ const frameOf = (player: Player | undefined) =>
     ? player.frame.value
     : null;
 
-/** The name of the member that the visitor has asked to crash while the engine is still loading, or "". */
-const waitingCrash = signal("");
+const hasQuorum = ({ members }: Frame) =>
+  members.filter((m) => m.role === "down").length < members.length / 2;
 
-/** Makes a move. A second click comes after the election that the first has caused. */
-const act = (player: Player | undefined, text: string) =>
-  player?.request({ kind: "move", move: { kind: "move", text }, finishes: true });
-
-/** Crashes a member or "leader". Until the engine has loaded, clicks have no visible effect, so only the first counts. */
-async function crash(player: Player | undefined, target: string): Promise<void> {
-  if (waitingCrash.value) return;
-  if (!frameOf(player)) waitingCrash.value = target === "leader" ? "S1" : target;
-  await act(player, `crash ${target}`);
-  waitingCrash.value = "";
-}
+/** Whether a click is waiting for the engine, because the recording doesn't have it. */
+const isWaiting = (player: Player | undefined) =>
+  player?.engine.isWaiting.value && downloadProgress.value < 1;
 
 function Demo({ player }: Props) {
   const frame = frameOf(player);
   const picture = frame ? pictureAt(frame, player?.progress.value ?? 0) : opening;
   const targets = picture.cluster.members.map(({ name, role }): Target => {
+    const isUnchanged = ({ members }: Frame) =>
+      members.some((m) => m.name === name && (m.role === "down") === (role === "down"));
     const [icon, label] = role === "down" ? (["restart", "Restart"] as const) : (["crash", "Crash"] as const);
     return {
       name,
@@ -85,7 +81,7 @@ function Demo({ player }: Props) {
       hasMenu: false,
       isOpen: false,
       isPointed: false,
-      onTap: () => (role === "down" ? act(player, `restart ${name}`) : crash(player, name)),
+      onTap: () => player && act(player, `${icon} ${name}`, isUnchanged),
     };
   });
   return <Scene {...picture} targets={targets} />;
@@ -94,13 +90,10 @@ function Demo({ player }: Props) {
 function Status({ player }: Props) {
   const frame = frameOf(player);
   const step = frame?.story.slice(1).at(-1);
-  const [headline, detail] = step
-    ? [frame?.headline.text, step.notes?.at(-1)?.text]
-    : waitingCrash.value
-      ? [
-          `${waitingCrash.value} will crash as soon as the simulator has loaded.`,
-          "It runs entirely in your browser.",
-        ]
+  const [headline, detail] = isWaiting(player)
+    ? ["This will run once the simulator has loaded.", "It runs entirely in your browser."]
+    : step
+      ? [frame?.headline.text, step.notes?.at(-1)?.text]
       : ["Five members agree that lunch is pizza.", "S1, the leader, sends heartbeats to the others."];
   return (
     <p class="state" role="status" aria-busy={frame?.beat.kind === "move"}>
@@ -110,29 +103,32 @@ function Status({ player }: Props) {
 }
 
 function MainButton({ player }: Props) {
-  const down = frameOf(player)?.members.filter((m) => m.role === "down").length ?? 0;
-  if (down > 2) {
+  if (isWaiting(player)) {
     return (
-      <button type="button" class="primary-button" onClick={() => act(player, "restart")}>
-        <Icon name="restart" />
-        <span>Restart them</span>
+      <button type="button" class="primary-button" aria-disabled="true">
+        <span>Loading … {Math.floor(downloadProgress.value * 100)}%</span>
+        <progress value={downloadProgress.value} aria-hidden="true" />
       </button>
     );
   }
 
-  const progress = downloadProgress.value;
+  const frame = frameOf(player);
+  const isUp = !frame || hasQuorum(frame);
+  const press = () =>
+    player && act(player, isUp ? "crash leader" : "restart", (now) => hasQuorum(now) === isUp);
   return (
-    <button type="button" class="primary-button" onClick={() => crash(player, "leader")}>
-      <Icon name="crash" />
-      <span>{waitingCrash.value ? `Loading … ${Math.floor(progress * 100)}%` : "Crash the leader"}</span>
-      {progress < 1 && <progress value={progress} aria-hidden="true" />}
+    <button type="button" class="primary-button" onClick={press}>
+      <Icon name={isUp ? "crash" : "restart"} />
+      <span>{isUp ? "Crash the leader" : "Restart them"}</span>
     </button>
   );
 }
 
 function Actions({ player }: Props) {
   const frame = frameOf(player);
-  const continueInLab = async (event: Event) => {
+  // The lab opens the saved run. If the browser refuses to save it, a link has to carry it.
+  const carryOver = async (event: Event) => {
+    if (unsaved.value.size === 0) return;
     event.preventDefault();
     const { link = "" } = (await player?.send({ kind: "share" })) ?? {};
     location.assign(pageUrl("lab", `${link.slice(1)}&from=front`));
@@ -141,7 +137,7 @@ function Actions({ player }: Props) {
     <div class="actions">
       <MainButton player={player} />
       {frame?.story[1] && (
-        <a href={pageUrl("lab")} onClick={continueInLab}>
+        <a href={pageUrl("lab")} onClick={carryOver}>
           Continue in the lab →
         </a>
       )}

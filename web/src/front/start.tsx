@@ -1,13 +1,16 @@
 import { hydrate, render } from "preact";
+import recording from "../../engine/recordings/front.json?url&no-inline";
+import { frontOpening } from "../engine/opening";
 import { EngineStopped } from "../shared/engine-stopped";
 import { replayEarlyClick, showDownloads } from "../shared/loading";
 import { registerServiceWorker } from "../shared/offline";
-import { Player } from "../shared/player";
+import { startPlayer } from "../shared/player";
 import { applyFigureOnly } from "../shared/site";
 import { applyTheme } from "../shared/theme";
 import { FrontPage } from "./front";
+
 export function startFront(root: HTMLElement): void {
-  const player = new Player();
+  const player = startPlayer(recording);
   applyTheme();
   showDownloads();
   applyFigureOnly();
@@ -16,12 +19,9 @@ export function startFront(root: HTMLElement): void {
     <EngineStopped player={player} onRestart={() => location.reload()} />,
     document.body.appendChild(document.createElement("div")),
   );
-  player.start();
 
-  // These come first in the queue, so a click need not wait for the engine.
-  void player.send({ kind: "example", text: "5" });
-  void player.move({ kind: "type", client: "Ann", text: "etcdctl put lunch pizza" });
-  void player.send({ kind: "finish" }).then(() => {
+  // These come first in the queue, so a click need not wait until they're done.
+  void Promise.all(frontOpening.map((command) => player.send(command))).then(() => {
     performance.mark("interactive");
     registerServiceWorker();
   });

@@ -1,8 +1,8 @@
 import { useComputed } from "@preact/signals";
 import { useEffect, useState } from "preact/hooks";
-import { downloads } from "../engine/load";
 import { EngineStopped } from "../shared/engine-stopped";
 import { classes } from "../shared/figure/logs";
+import { downloadProgress } from "../shared/loading";
 import { type Player, useFrame, waitsAtStop } from "../shared/player";
 import { SiteFooter } from "../shared/site-header";
 import { useMediaQuery } from "../shared/size";
@@ -24,7 +24,7 @@ import { Rules, RulesButton, showsRules, Weakness } from "./rules";
 import { previousVisit, setVisitAside } from "./saved-visit";
 import { SpaceTime } from "./spacetime";
 import { Stage } from "./stage";
-import { onStage, pane, phoneQuery, view } from "./state";
+import { draft, onStage, pane, phoneQuery, view } from "./state";
 import { Announcer, Story } from "./story";
 import { Task } from "./task";
 import { isShown, urlParams } from "./url-params";
@@ -47,7 +47,7 @@ export function App({ player }: { player: Player }) {
         <Loading question={questions.find((q) => q.name === urlParams.question)} />
       )}
       {!urlParams.embed && <SiteFooter />}
-      <Notices player={player} />
+      {!hasRun && <Notices player={player} />}
       <EngineStopped player={player} onRestart={startAgain} />
       <DropZone player={player} />
       <Menu player={player} />
@@ -108,6 +108,8 @@ function Lab({ player }: { player: Player }) {
         {hasStory && shows("Story") && <Task player={player} />}
         {hasStory && shows("Story") && <Story player={player} />}
         {hasStory && isShown("Rules") && (shows("Story") || shows("Rules")) && <Weakness player={player} />}
+        <Notices player={player} />
+        {hasStory && shows("Story") && current !== "Scenario" && <UnrunText />}
         {hasStory && shows("Story") && <Offers player={player} />}
         {hasStory && shows("Story") && isShown("Command") && <CommandLine player={player} />}
         {current !== "Many runs" && isShown("Controls") && <Controls player={player} hasUndo={!hasTitle} />}
@@ -115,6 +117,18 @@ function Lab({ player }: { player: Player }) {
       </aside>
       {hasRules && <Rules player={player} />}
     </div>
+  );
+}
+
+function UnrunText() {
+  if (!draft.value || !isShown("Scenario")) return null;
+  const show = () => {
+    view.value = "Scenario";
+  };
+  return (
+    <button type="button" class="text unrun" onClick={show}>
+      See the text you haven’t run yet
+    </button>
   );
 }
 
@@ -159,7 +173,7 @@ function Title({ player, isVisible }: { player: Player; isVisible: boolean }) {
 
 function Notices({ player }: { player: Player }) {
   const [wasCanceled, setCanceled] = useState(false);
-  const isSlow = player.isSlow.value && Object.keys(downloads.value).length === 0;
+  const isSlow = player.isSlow.value && !player.engine.isWaiting.value;
   useEffect(() => setCanceled(false), [isSlow]);
   const stop = () => {
     if (wasCanceled) player.stop("it was stopped");
@@ -171,7 +185,12 @@ function Notices({ player }: { player: Player }) {
   };
 
   return (
-    <div role="status">
+    <div class="notices" role="status">
+      {player.engine.isWaiting.value && player.frame.peek() && downloadProgress.value < 1 && (
+        <label class="notice row">
+          This will run once the simulator has loaded. <progress value={downloadProgress.value} />
+        </label>
+      )}
       {(isSlow || player.notice.value !== "") && (
         <p class="notice row">
           {isSlow ? "Simulating …" : player.notice.value}{" "}

@@ -32,10 +32,14 @@ export function ScenarioEditor({ player }: { player: Player }) {
     <div class="scenario">
       <Editor area={area} text={text} problem={problem} onText={edit} onApply={run} />
       <div class="pane">
-        <p>
-          This text describes your whole run. It produces the same result here, from a link, and with{" "}
-          <code>castaway run</code>.
-        </p>
+        {draft.value ? (
+          <p>You haven’t run this text yet, so it isn’t the run that the other views show and links share.</p>
+        ) : (
+          <p>
+            This text describes your whole run. It produces the same result here, from a link, and with{" "}
+            <code>castaway run</code>.
+          </p>
+        )}
         <p class="soft">
           The run’s hash at {formatTime(useFrame(player, "time"))} is <code>{useFrame(player, "hash")}</code>.
         </p>

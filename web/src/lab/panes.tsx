@@ -69,7 +69,9 @@ const signs = {
   undecided: ["soft", "more", "is undecided"],
 } as const;
 
-const countOf = (n: number, noun: string) => `${n.toLocaleString("en")} ${noun}${n === 1 ? "" : "s"}`;
+const numbers = new Intl.NumberFormat("en");
+
+const countOf = (n: number, noun: string) => `${numbers.format(n)} ${noun}${n === 1 ? "" : "s"}`;
 
 function VerdictButton({ player }: { player: Player }) {
   const verdict = useFrame(player, "verdict");
@@ -182,8 +184,9 @@ export function LogsPane({ player }: { player: Player }) {
 
 /** In a large cluster, neighbours with equal logs share a row, such as S4–8. */
 function joinEqual(rows: LogRow[]): LogRow[] {
-  const contentOf = (i: number) => JSON.stringify({ ...rows[i], id: 0, name: "" });
-  const isRepeated = (i: number) => rows.length > 5 && contentOf(i) === contentOf(i - 1);
+  if (rows.length <= 5) return rows;
+  const contents = rows.map((row) => JSON.stringify({ ...row, id: 0, name: "" }));
+  const isRepeated = (i: number) => contents[i] === contents[i - 1];
   return rows.flatMap((row, i) => {
     const last = rows.find((_, k) => k >= i && !isRepeated(k + 1));
     return isRepeated(i) ? [] : [{ ...row, name: last === row ? row.name : `${row.name}–${last?.id}` }];

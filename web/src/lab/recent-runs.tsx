@@ -5,7 +5,7 @@ import type { Version } from "../shared/storage";
 import { closeMenu } from "./menu";
 import { returnToRun } from "./open";
 import { useOutlines } from "./outlines";
-import { missingLines, parseVisit, recentRuns, runShelf, type Visit } from "./saved-visit";
+import { missingLines, parseVisit, recentRuns, runShelf, shownVersion, type Visit } from "./saved-visit";
 import { isShown } from "./url-params";
 
 /** The list of all runs that the visitor has changed. Even an unreadable one can be downloaded. */
@@ -24,7 +24,8 @@ export function RecentRuns({ player }: { player: Player }) {
   const titles = titlesOf(versions, outlines);
   return (
     <VersionList
-      shelf={runShelf()}
+      shelf={runShelf}
+      shown={shownVersion()?.text}
       versions={versions}
       describe={({ key }) => titles.get(key) ?? "An unreadable run"}
       onOpen={open}

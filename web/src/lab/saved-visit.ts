@@ -4,8 +4,8 @@
 import { effect, signal } from "@preact/signals";
 import type { OutlineLine } from "../engine/types";
 import type { Player } from "../shared/player";
-import { readSetting, Shelf, type Version, writeSetting } from "../shared/storage";
-import { draft } from "./state";
+import { isOwn, readSetting, Shelf, type Version, writeSetting } from "../shared/storage";
+import { draft, type View, view } from "./state";
 import { urlParams } from "./url-params";
 
 export interface Visit {
@@ -28,12 +28,7 @@ export interface SavedVisit {
 
 const tabKey = "castaway-tab.screen";
 
-let shelf: Shelf | undefined;
-
-export function runShelf(): Shelf {
-  shelf ??= new Shelf("castaway.visit", "castaway.previous-visit");
-  return shelf;
-}
+export const runShelf = new Shelf("castaway.visit");
 
 /** The visit as it was opened. */
 export const openedVisit = signal<Visit | null>(null);
@@ -61,9 +56,8 @@ export const hasGoals = ({ scenario }: Visit) => /^goal /m.test(scenario);
 
 /** Returns the saved runs, newest first, including unreadable ones. An embedded lab has none. */
 export function recentRuns(): Version[] {
-  // Version 0.1 also saved a new cluster, and wrote "null" when there was no visit.
-  const isWork = ({ text }: Version) => text !== "null" && !isBlank(parseVisit(text));
-  return urlParams.embed ? [] : runShelf().watch().filter(isWork);
+  const isWork = ({ text }: Version) => !isBlank(parseVisit(text)); // the first release also saved a new cluster
+  return urlParams.embed ? [] : runShelf.watch().filter(isWork);
 }
 
 /** Returns the saved runs that can be read, newest first. */
@@ -77,7 +71,7 @@ export function savedVisits(): (SavedVisit & { version: Version })[] {
 /** Returns the run for "Back to your run". It prefers homework and runs built from scratch to changed examples. */
 export function previousVisit(): SavedVisit | undefined {
   void openedVisit.value; // the current version changes along with it
-  const others = savedVisits().filter(({ version }) => version.key !== runShelf().current?.key);
+  const others = savedVisits().filter(({ version }) => version.text !== shownText);
   return others.find(({ visit }) => visit.origin === "" || hasGoals(visit)) ?? others[0];
 }
 
@@ -86,20 +80,25 @@ export function lastVisit(): SavedVisit | undefined {
   if (urlParams.embed) return undefined;
   const saved = savedVisits();
   const [newest] = saved;
-  const tab: (Visit & { key?: string; openedAt?: number }) | null = parseVisit(
-    readSetting(tabKey, "sessionStorage"),
-  );
+  const tab = readScreen();
   if (!tab) return newest;
 
-  const { key, openedAt = 0, ...visit } = tab;
+  const { view: _, openedAt = 0, ...visit } = tab;
   // A tab that showed only a new cluster picks up what another tab has made since.
   if (isBlank(visit)) return newest && newest.version.time > openedAt ? newest : undefined;
   if (!visit.isChanged) return { visit };
 
-  const version = saved.find((s) => s.version.key === key)?.version;
-  if (version) return { visit, version };
-  // The tab that wrote the version has saved it again, continued it, or discarded it.
-  return saved.find((s) => isSameRun(s.visit, visit)) ?? newest;
+  const version = [runShelf.current, ...saved.map((s) => s.version)].find((version) => {
+    const other = parseVisit(version?.text ?? null);
+    return other && isSameRun(other, visit) && other.draft === visit.draft;
+  });
+  // Without one, the tab that wrote the version has continued or discarded it.
+  return version ? { visit, version } : newest;
+}
+
+/** Returns what this tab showed last. */
+export function readScreen(): (Visit & { view?: View; openedAt?: number }) | null {
+  return parseVisit(readSetting(tabKey, "sessionStorage"));
 }
 
 /** The latest moment that the scenario on the screen has reached. */
@@ -129,31 +128,44 @@ export function currentVisit(player: Player): Visit | null {
 let known: Visit | null = null;
 let knownLines: OutlineLine[] = [];
 let openedAt = 0;
+/** The text of the version that holds that visit, if one does. */
+let shownText: string | undefined;
+
+/** Returns the version that is on the screen. */
+export function shownVersion(): Version | undefined {
+  const { current } = runShelf;
+  return current?.text === shownText ? current : undefined;
+}
+
+function save(text: string): void {
+  runShelf.save(text, shownText);
+  shownText = text;
+}
 
 /** Notes which visit has just been opened. Only a later change will be saved, unless `isNewWork` is set. */
 export function setOpened(player: Player, { visit, version }: SavedVisit, isNewWork = false): void {
   known = isNewWork ? null : visit;
   knownLines = player.savedLines;
   openedAt = Date.now();
-  if (!urlParams.embed) runShelf().open(version);
+  shownText = version?.text;
+  if (!urlParams.embed) runShelf.open(version);
   openedVisit.value = visit;
 }
 
-/** Saves the visit if the visitor has changed it, and otherwise only its playback position. */
+/** Saves the visit if the visitor has changed it. A new position is saved too, unless that would add a version. */
 export function saveVisit(player: Player): void {
   const visit = currentVisit(player);
   if (!visit || pendingSwitches.value > 0 || urlParams.embed || player.fatalError.peek()) return;
 
-  const shelf = runShelf();
-  if (visit.scenario === known?.scenario && visit.draft === known.draft) {
-    shelf.amend(JSON.stringify(visit));
-  } else {
-    if (known && isRewritten(known, knownLines, player.savedLines)) keepSeparately(known);
-    shelf.save(visit.isChanged ? JSON.stringify(visit) : "");
-    known = visit;
-    knownLines = player.savedLines;
-  }
-  writeSetting(tabKey, JSON.stringify({ ...visit, key: shelf.current?.key, openedAt }), "sessionStorage");
+  const isEdited = visit.scenario !== known?.scenario || visit.draft !== known.draft;
+  if (isEdited && known && isRewritten(known, knownLines, player.savedLines)) keepSeparately(known);
+
+  const version = shownVersion();
+  const text = visit.isChanged ? JSON.stringify(visit) : "";
+  if (isEdited || (version && isOwn(version) && text !== shownText)) save(text);
+  known = visit;
+  knownLines = player.savedLines;
+  writeSetting(tabKey, JSON.stringify({ ...visit, view: view.value, openedAt }), "sessionStorage");
 }
 
 /**
@@ -181,18 +193,18 @@ function keepSeparately(visit: Visit): void {
   const opened = openedVisit.peek();
   if (!opened?.isChanged && visit.scenario === opened?.scenario) return;
 
-  const shelf = runShelf();
-  const isListed = shelf.versions().some((version) => {
-    const other = parseVisit(version.text);
-    return !shelf.isOpen(version) && other?.draft === "" && isSameRun(other, visit);
+  const isListed = runShelf.versions().some(({ text }) => {
+    const other = parseVisit(text);
+    return text !== shownText && other?.draft === "" && isSameRun(other, visit);
   });
-  shelf.save(isListed ? "" : JSON.stringify({ ...visit, draft: "" }));
-  shelf.open();
+  if (isListed) save("");
+  else if (visit.draft !== "" || !shownVersion()) save(JSON.stringify({ ...visit, draft: "" }));
+  shownText = undefined;
 }
 
 /** Discards the unrun text, even if another tab saved it. */
 export function discardDraft(): void {
-  if (!urlParams.embed) runShelf().adopt();
+  if (shownText) runShelf.discard(shownText);
   draft.value = null;
 }
 
@@ -211,8 +223,8 @@ export function startAutosave(player: Player): void {
       furthest = { scenario, time: frame.time, hash: frame.hash };
   });
 
-  const save = () => saveVisit(player);
-  effect(save);
-  addEventListener("pagehide", save);
-  document.addEventListener("visibilitychange", save);
+  const update = () => saveVisit(player);
+  effect(update);
+  addEventListener("pagehide", update);
+  document.addEventListener("visibilitychange", update);
 }

@@ -6,7 +6,7 @@ import { formatSeconds } from "../shared/time";
 import { Item, type Items, openMenu } from "./menu";
 import { questions } from "./questions";
 import { currentVisit } from "./saved-visit";
-import { draft, onStage } from "./state";
+import { draft, onStage, view } from "./state";
 import { isShown, urlParams } from "./url-params";
 
 /** Opens the menu with a link to this moment of the run. */
@@ -14,10 +14,12 @@ export async function openShareMenu(player: Player, element?: Element): Promise<
   const { link, problem } = await player.send({ kind: "share" });
   const time = player.frame.value?.time ?? 0;
   const picture = document.querySelector<SVGSVGElement>(".stage .f-scene > svg");
+  const isRewound = player.frame.value?.story.at(-1)?.isFuture;
+  const laterActions = isRewound ? "includes the actions after this moment" : undefined;
   const items: Items = [
     isShown("Scenario") && {
       label: "Save as a scenario",
-      hint: draft.value ? "includes edits you haven’t run yet" : "for castaway run",
+      hint: shownDraft() ? "includes edits you haven’t run yet" : (laterActions ?? "for castaway run"),
       run: () => saveText(player, "scenario"),
       separator: true,
     },
@@ -41,9 +43,12 @@ export async function openShareMenu(player: Player, element?: Element): Promise<
   openMenu({ title: "Share this run", content, items }, element);
 }
 
-/** Downloads the history or the scenario. If the visitor has edited the scenario, it downloads their text. */
+/** Returns the text that hasn't been run, if it's on the screen. */
+const shownDraft = () => (view.value === "Scenario" ? draft.value : null);
+
+/** Downloads the history or the scenario. In the Scenario view, that is the editor's text. */
 export async function saveText(player: Player, kind: "scenario" | "export"): Promise<void> {
-  const { text } = (kind === "scenario" && draft.value) || (await player.request({ kind }));
+  const { text } = (kind === "scenario" && shownDraft()) || (await player.request({ kind }));
   if (text) downloadText(kind === "export" ? "history.jsonl" : "run.scenario", text);
 }
 

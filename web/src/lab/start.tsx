@@ -1,8 +1,11 @@
 import { effect } from "@preact/signals";
 import { render } from "preact";
+import recording from "../../engine/recordings/lab.json?url&no-inline";
+import { WorkerEngine } from "../engine/client";
+import { frontOpening, newCluster } from "../engine/opening";
 import { showDownloads } from "../shared/loading";
 import { registerServiceWorker } from "../shared/offline";
-import { Player } from "../shared/player";
+import { type Player, startPlayer } from "../shared/player";
 import { keepTyped, keepWork } from "../shared/saved-work";
 import { applyTheme } from "../shared/theme";
 import { App } from "./app";
@@ -11,18 +14,17 @@ import { handleKey } from "./keys";
 import { LiveCluster } from "./live-cluster";
 import { isRevisit, markVisited, openExample, openLink, openLinkedQuestion, openRun, resume } from "./open";
 import { questions } from "./questions";
-import { hasGoals, lastVisit, type SavedVisit, savedVisits, startAutosave } from "./saved-visit";
-import { onStage, storeMember, type View, view } from "./state";
-import { hasNewLayout, parseUrlParams, urlParams } from "./url-params";
+import { hasGoals, lastVisit, readScreen, type SavedVisit, savedVisits, startAutosave } from "./saved-visit";
+import { onStage, storeMember, type View, view, views } from "./state";
+import { hasNewLayout, isShown, parseUrlParams, urlParams } from "./url-params";
 
 export function startLab(root: HTMLElement): void {
-  const player = new Player();
+  const player = startPlayer(recording);
   applyTheme();
   showDownloads();
   keepWork();
   if (!urlParams.embed) keepTyped("castaway.lab.command", typed);
   render(<App player={player} />, root);
-  player.start();
   if (urlParams.shortcuts) document.addEventListener("keydown", (event) => handleKey(event, player));
 
   effect(() => {
@@ -56,12 +58,26 @@ export function startLab(root: HTMLElement): void {
     if (!hasNewLayout()) markVisited();
   });
 
+  // A reload returns to the same view, so that text which hasn't been run doesn't look lost.
+  const lastView = isRevisit() && !urlParams.embed ? readScreen()?.view : undefined;
   startAutosave(player);
   void openFirstRun(player).then(() => {
+    if (lastView && views.includes(lastView) && isShown(lastView)) view.value = lastView;
     markVisited();
     performance.mark("first-frame");
     registerServiceWorker();
+    void player.engine.caughtUp.then(rehearse);
   });
+}
+
+/**
+ * Makes a write in an engine that nobody sees. Chromium compiles a function at its first call, for all workers at once,
+ * which would otherwise be most of the time of the visitor's first move.
+ */
+async function rehearse(): Promise<void> {
+  const engine = new WorkerEngine();
+  await Promise.allSettled(frontOpening.map((command) => engine.call(command)));
+  engine.stop();
 }
 
 /** Opens what the address asks for. If that fails, it opens the last visit or a new cluster, and keeps the error. */
@@ -72,7 +88,7 @@ async function openFirstRun(player: Player): Promise<void> {
   let error = player.notice.value;
   if (!saved || !(await resume(player, saved))) {
     error ||= player.notice.value;
-    await openRun(player, { kind: "example", text: "5" });
+    await openRun(player, newCluster);
   }
   player.notice.value ||= error;
 }

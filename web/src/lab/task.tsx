@@ -1,6 +1,7 @@
 import { useEffect, useState } from "preact/hooks";
 import type { Grade } from "../engine/types";
-import { GoalLine, HandInLink } from "../shared/goal";
+import { GoalLine } from "../shared/goal";
+import { LinkBox } from "../shared/link-box";
 import { formatProblem, type Player, useFrame } from "../shared/player";
 import { BugGoal } from "./bug-goal";
 import { openedVisit } from "./saved-visit";
@@ -64,5 +65,5 @@ function Outcome({ submission }: { submission: Submission | null }) {
     );
   }
   if (!openedVisit.value?.origin) return <b class="done">You’ve reached every goal.</b>;
-  return <HandInLink url={shareUrl(submission.link, null, false)} />;
+  return <LinkBox label="Done. Hand in this link:" url={shareUrl(submission.link, null, false)} />;
 }

@@ -2,11 +2,12 @@ import type { ComponentChildren } from "preact";
 import { useLayoutEffect, useState } from "preact/hooks";
 import { casTrack, exercises, ownTaskUrl, raftTrack, type Track } from "../lessons/course";
 import { coreLessons, lessons } from "../lessons/lessons";
-import { readCompleted } from "../lessons/progress";
+import { lastMoveTime, readCompleted } from "../lessons/progress";
 import type { Entry } from "../lessons/text-types";
 import { Icon } from "../shared/figure/targets";
 import { CompareAndSwapPicture, ElectionPicture } from "../shared/pictures";
 import { endingUrl, pageUrl, rulesUrl } from "../shared/site";
+import { changes } from "../shared/storage";
 import { termClass } from "../shared/term";
 
 const furtherLessons = lessons.slice(coreLessons.length);
@@ -58,14 +59,14 @@ export function Courses() {
   );
 }
 
-/** Returns the names of the completed lessons. They're missing from the first render, which has to match the HTML. */
+/** Stands for the learner's progress in the first render, which has to match the HTML. */
+const unknown: readonly string[] = [];
+
+/** Returns the names of the completed lessons, whichever tab completes them. */
 function useCompleted(): readonly string[] {
-  const [completed, setCompleted] = useState<readonly string[]>([]);
+  const [completed, setCompleted] = useState(unknown);
   useLayoutEffect(() => {
-    const update = () => setCompleted(readCompleted());
-    update();
-    addEventListener("pageshow", update); // the Back button restores the page as it was before the lesson
-    return () => removeEventListener("pageshow", update);
+    return changes.subscribe(() => setCompleted(readCompleted()));
   }, []);
   return completed;
 }
@@ -89,8 +90,10 @@ interface CourseProps extends Omit<LessonListProps, "entries"> {
 
 function Course({ track, sequel = [], about, picture, color, completed, children }: CourseProps) {
   const all = [...track.entries, ...sequel];
-  const next = all.find(({ name }) => !completed.includes(name));
-  const action = all.some(({ name }) => completed.includes(name)) ? "Continue" : "Start";
+  const left = all.filter(({ name }) => !completed.includes(name));
+  const begun = completed === unknown ? [] : left.filter(({ name }) => lastMoveTime(name) >= 0);
+  const next = begun.toSorted((a, b) => lastMoveTime(b.name) - lastMoveTime(a.name))[0] ?? left[0];
+  const action = left.length < all.length || begun.length > 0 ? "Continue" : "Start";
   const minutes = track.entries.reduce((sum, entry) => sum + entry.minutes, 0);
   return (
     <section class="tile course">

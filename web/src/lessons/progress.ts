@@ -1,5 +1,5 @@
 import { signal } from "@preact/signals";
-import { readSetting, writeSetting } from "../shared/storage";
+import { readSetting, Shelf, writeSetting } from "../shared/storage";
 
 /** The localStorage key of the space-separated names of the completed lessons and exercises. */
 const storageKey = "castaway.lessons";
@@ -8,6 +8,13 @@ export const readCompleted = () => readSetting(storageKey)?.split(" ") ?? [];
 
 /** The names of the lessons completed in this browser. */
 export const completedLessons = signal<readonly string[]>(readCompleted());
+
+/** Returns the learner's places in a lesson. A Raft lesson's name ends in a dot and the seed of the homework, or 0. */
+export const lessonShelf = (name: string) => new Shelf(`castaway.lesson.${name}`);
+
+/** Returns the time of the learner's last move in a lesson, or -1 if they haven't begun it. */
+export const lastMoveTime = (name: string) =>
+  Math.max(...[name, `${name}.0`].map((shelf) => lessonShelf(shelf).versions()[0]?.time ?? -1));
 
 const isEmbedded = () => document.documentElement.hasAttribute("data-figure");
 

@@ -1,59 +1,42 @@
 // The learner's place in a lesson is a set of URL parameters. It's saved in the browser and used by embedded figures.
 import { signal } from "@preact/signals";
-import type { ComponentChildren } from "preact";
 import { SavedWork } from "../shared/saved-work";
-import { Shelf, type Version } from "../shared/storage";
+import type { Shelf, Version } from "../shared/storage";
+import { lessonShelf } from "./progress";
 
 export interface SavedPlace {
-  /**
-   * Returns the saved place. It might be from another version of the lesson, so unless `format` reproduces all of it,
-   * it stays untouched and the next save adds a version.
-   */
-  restore<P>(parse: (params: URLSearchParams) => P, format: (place: P) => string): P;
-  save(params: string): void;
-  /** Leaves the saved place as it is, so that the next save adds a version. */
-  setAside(): void;
-  /** Lets a returning learner switch versions or begin again. */
-  versions: ComponentChildren;
+  /** The saved place. It might be from another version of the lesson. */
+  params: URLSearchParams;
+  /** An embedded figure has no shelf. */
+  shelf?: Shelf;
+  /** Whether any work had been saved when the page was opened. */
+  isReturning?: boolean;
 }
 
 /** Counts how often the learner has chosen a version, after which the lesson has to be rendered from scratch. */
 export const reopenings = signal(0);
 
-/** A shelf outlives its lesson's page, because it can't look up its current version if the storage is blocked. */
-const shelves = new Map<string, Shelf>();
-
 /** Returns the place in the lesson `name`. An embedded figure takes it from its link, and saves none. */
 export function savedPlace(name: string, link: URLSearchParams): SavedPlace {
-  if (document.documentElement.hasAttribute("data-figure"))
-    return { restore: (parse) => parse(link), save() {}, setAside() {}, versions: null };
+  if (document.documentElement.hasAttribute("data-figure")) return { params: link };
 
-  const shelf = shelves.get(name) ?? new Shelf(`castaway.lesson.${name}`);
-  shelves.set(name, shelf);
-  return {
-    restore(parse, format) {
-      const params = new URLSearchParams(shelf.current?.text);
-      const place = parse(params);
-      const restored = new URLSearchParams(format(place));
-      if ([...params].some(([key, value]) => restored.get(key) !== value)) shelf.setAside();
-      return place;
-    },
-    save: (params) => shelf.save(params),
-    setAside: () => shelf.setAside(),
-    versions: <Versions shelf={shelf} isReturning={shelf.versions().length > 0} />,
-  };
+  const shelf = lessonShelf(name);
+  return { params: new URLSearchParams(shelf.text), shelf, isReturning: shelf.versions().length > 0 };
 }
 
-function Versions({ shelf, isReturning }: { shelf: Shelf; isReturning: boolean }) {
-  const versions = shelf.watch();
-  const open = (version?: Version) => {
-    shelf.open(version);
+/** Lets a returning learner switch versions or begin again. `shown` is the place on the screen. */
+export function SavedPlaces({ saved, shown }: { saved: SavedPlace | undefined; shown: string }) {
+  const { shelf, isReturning } = saved ?? {};
+  const versions = shelf?.watch() ?? [];
+  if (!shelf || (!isReturning && versions.length < 2)) return null;
+
+  const open = (text: string) => {
+    shelf.save(text);
     reopenings.value++;
   };
-  if (!isReturning && versions.length < 2) return null;
   return (
-    <SavedWork title="Saved work" {...{ shelf, versions, describe }} onOpen={open}>
-      <button type="button" onClick={() => open()}>
+    <SavedWork title="Saved work" {...{ shelf, versions, shown, describe }} onOpen={({ text }) => open(text)}>
+      <button type="button" onClick={() => open("")}>
         Begin again
       </button>
     </SavedWork>

@@ -13,7 +13,7 @@ import { lessons } from "./lessons";
 import { Ending } from "./raft/ending";
 import { parseMoves } from "./raft/moves";
 import { RaftLesson } from "./raft/page";
-import { formatPlace, openingOf, type Place, parsePlace } from "./raft/place";
+import { openingOf, type Place, parsePlace } from "./raft/place";
 import { reopenings, savedPlace } from "./saved-place";
 import type { LessonText } from "./text-types";
 import { tasks } from "./texts";
@@ -90,17 +90,16 @@ async function loadTask(name: string, link: URLSearchParams) {
 function showRaftLesson(text: LessonText, page: Page, link: URLSearchParams, root: HTMLElement): void {
   const homework = Number(link.get("homework")) || 0;
   const saved = savedPlace(`${text.name}.${homework}`, link);
-  const place = saved.restore((params) => parsePlace(page, params), formatPlace);
+  const place = parsePlace(page, saved.params);
 
   if (homework && !page.runs[0]?.level) {
     render(<DamagedLink />, root);
     return;
   }
 
-  // A link that has been handed in shows its moves, which mustn't replace the saved ones.
+  // A link that has been handed in shows its own moves.
   const moves = link.has("moves") ? parseMoves(link.get("moves")) : place.moves;
   const initial: Place = homework ? { ...openingOf(page), moves } : place;
-  if (homework && String(moves) !== String(place.moves)) saved.setAside();
   render(
     <RaftLesson
       key={location.hash}

@@ -113,6 +113,12 @@ function Editor({ link, editing, changeTo, undo }: EditorProps) {
     if (!isPending) goToRun(choice);
   };
 
+  const switchTo = (other: string) => {
+    if (other === link) return;
+    keepTable();
+    changeTo(other);
+  };
+
   const playOn = async () => {
     const { run, problem } = await send({ kind: "history", text });
     setLabProblem(problem);
@@ -138,7 +144,12 @@ function Editor({ link, editing, changeTo, undo }: EditorProps) {
     </>
   );
   const below = isText ? (
-    <TextEditor text={draft ?? text} onInput={setDraft} onTable={(table) => setDraft(draft ?? text, table)} />
+    <TextEditor
+      text={draft ?? text}
+      onReplace={keepTable}
+      onInput={setDraft}
+      onTable={(table) => setDraft(draft ?? text, table)}
+    />
   ) : (
     <AboutSelection future={answers?.future} selection={editing.selection} watch={watch} />
   );
@@ -165,9 +176,14 @@ function Editor({ link, editing, changeTo, undo }: EditorProps) {
         title="Saved tables"
         shelf={tableShelf()}
         versions={tableShelf().watch()}
+        shown={link}
         describe={(version) => textOfLink(version.text).replaceAll("\n", " | ")}
-        onOpen={(version) => changeTo(version.text)}
-      />
+        onOpen={(version) => switchTo(version.text)}
+      >
+        <button type="button" onClick={() => switchTo(examples["Empty logs"] as string)}>
+          Start a new table
+        </button>
+      </SavedWork>
     </Layout>
   );
 }
@@ -185,12 +201,12 @@ function useDraft(link: string, changeTo: ChangeTo) {
     const isEditing = draft?.link === link && draft.text !== undefined;
     const firstLink = isEditing ? draft.firstLink : link;
     setDraft({ text, link: newLink, firstLink });
-    saveText(link, newLink, text);
+    saveText(link, isEditing ? draft.text : undefined, newLink, text);
     changeTo(newLink, firstLink);
   };
 
   useLayoutEffect(() => {
-    const text = textShelf(link).current?.text;
+    const text = textShelf(link).text || undefined;
     setDraft((old) => (old?.link === link ? old : { text, link, firstLink: link }));
   }, [link]);
   useLayoutEffect(() => {

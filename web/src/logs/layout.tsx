@@ -4,10 +4,10 @@ import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { assumptions, type Statement } from "../engine/logtable";
 import { type Action, Buttons, dropStrayClick } from "../lessons/frame";
 import { Dialog } from "../shared/dialog";
-import { copyToClipboard } from "../shared/download";
 import { FittedLogTable } from "../shared/figure/log-table";
 import type { TableDrawing, TableLayout } from "../shared/figure/log-table-layout";
 import { Icon } from "../shared/figure/targets";
+import { LinkBox } from "../shared/link-box";
 import { SiteFooter, SiteHeader } from "../shared/site-header";
 import { useMediaQuery } from "../shared/size";
 import { address, urlOf } from "./address";
@@ -96,30 +96,6 @@ function Header() {
         </Dialog>
       </div>
     </>
-  );
-}
-
-export function LinkBox({ label, url }: { label: string; url: string }) {
-  const field = useRef<HTMLTextAreaElement>(null);
-  const [result, setResult] = useState({ url, text: "" });
-  const copy = async () => setResult({ url, text: await copyToClipboard(url, field.current) });
-  return (
-    <div class="link-box">
-      <label>
-        {label}
-        <textarea
-          ref={field}
-          readOnly
-          rows={3}
-          value={url}
-          onFocus={(event) => event.currentTarget.select()}
-        />
-      </label>
-      <button type="button" class="button" onClick={copy}>
-        Copy the link
-      </button>{" "}
-      <span role="status">{result.url === url && result.text}</span>
-    </div>
   );
 }
 

@@ -12,12 +12,13 @@ import type { Answers, Table } from "../engine/tables";
 import { primaryAction } from "../lessons/frame";
 import { useShortcuts } from "../lessons/shortcuts";
 import type { TableDrawing } from "../shared/figure/log-table-layout";
+import { LinkBox } from "../shared/link-box";
 import { SavedWork } from "../shared/saved-work";
 import type { Version } from "../shared/storage";
 import { address, go, urlOf } from "./address";
 import { drawTable, withFates, withReason, withRings, withRoomForNotes, withVotes } from "./drawings";
 import { useResponse } from "./engine";
-import { Explanation, Layout, LinkBox, WatchButton } from "./layout";
+import { Explanation, Layout, WatchButton } from "./layout";
 import { attemptOf, type Choices, QuestionForm } from "./questions";
 import { type RunChoice, RunView } from "./run";
 import { answerShelf } from "./saved";
@@ -76,6 +77,7 @@ interface Work {
   /** The attempt that the learner has had checked. Any change withdraws it. */
   attempt?: Attempt | undefined;
   checks: number;
+  /** The counterexample, which is on the screen while the address says so. */
   watched?: { choice: RunChoice; stepIndex: number } | undefined;
 }
 
@@ -105,10 +107,10 @@ function useWork(level: number, seed: string) {
   const work: Work =
     shown?.position === position
       ? shown.work
-      : { choices: parseChoices(new URLSearchParams(shelf.current?.text)), checks: 0 };
+      : { choices: parseChoices(new URLSearchParams(shelf.text)), checks: 0 };
 
   const setWork = (change: Partial<Work>) => {
-    if (change.choices) shelf.save(formatChoices(change.choices));
+    if (change.choices) shelf.save(formatChoices(change.choices), formatChoices(work.choices));
     setShown({ position, work: { ...work, ...change } });
   };
   return [work, setWork] as const;
@@ -120,11 +122,9 @@ function Position({ level, lastLevel, seed, onLevel, onNext }: PositionProps) {
   const { table, asks, problem, isPending } = response;
   const { answers, feedback } = isPending ? { answers: undefined, feedback: undefined } : response;
 
-  if (table && watched) {
+  if (table && watched && address.value.run) {
     const onMove = (stepIndex: number) => setWork({ watched: { ...watched, stepIndex } });
-    return (
-      <RunView table={table} {...watched} onMove={onMove} onClose={() => setWork({ watched: undefined })} />
-    );
+    return <RunView table={table} {...watched} onMove={onMove} onClose={() => history.back()} />;
   }
 
   const change = (changed: Choices) => setWork({ choices: changed, attempt: undefined });
@@ -138,6 +138,11 @@ function Position({ level, lastLevel, seed, onLevel, onNext }: PositionProps) {
   if (feedback && isRight(feedback)) actions = [primaryAction("Next table", () => onNext(checks === 1))];
   else if (feedback) actions = [primaryAction("Try again", () => setWork({ attempt: undefined })), skip];
 
+  // The run has its own entry in the history, so that Back returns to this question.
+  const watch = (choice: RunChoice) => {
+    setWork({ watched: { choice, stepIndex: 0 } });
+    go({ ...address.value, run: "counterexample" }, address.value.run ? "minor" : "major");
+  };
   const choice = feedback && answers && counterexampleOf(feedback, answers);
   const below = (
     <Explanation
@@ -146,11 +151,7 @@ function Position({ level, lastLevel, seed, onLevel, onNext }: PositionProps) {
       }
       tone={feedback && (isRight(feedback) ? "good" : "bad")}
     >
-      {choice && (
-        <WatchButton onClick={() => setWork({ watched: { choice, stepIndex: 0 } })}>
-          Watch it happen
-        </WatchButton>
-      )}
+      {choice && <WatchButton onClick={() => watch(choice)}>Watch it happen</WatchButton>}
     </Explanation>
   );
   return (
@@ -227,21 +228,19 @@ export function Homework({ seed }: { seed: string }) {
   const show = (answer: string) =>
     go({ homework: seed, ...Object.fromEntries(new URLSearchParams(answer)) }, "minor");
   const change = (changed: Choices) => {
-    shelf.continueFrom(text);
-    shelf.save(formatChoices(changed));
+    shelf.save(formatChoices(changed), text);
     show(formatChoices(changed));
   };
   const open = (version: Version) => {
-    shelf.open(version);
-    shelf.renew();
+    shelf.save(version.text);
     show(version.text);
   };
 
   // The lecturer's link has no answers, so it leads back to the saved ones.
   useLayoutEffect(() => {
-    const saved = text === "" && shelf.current?.text;
+    const saved = text === "" && shelf.text;
     if (saved) show(formatChoices(parseChoices(new URLSearchParams(saved))));
-  }, [shelf, text]);
+  }, [seed, text]);
 
   const why = problem ?? "These logs can occur. Each cell shows the term of an entry.";
   return (
@@ -259,6 +258,7 @@ export function Homework({ seed }: { seed: string }) {
         title="Other saved answers"
         shelf={shelf}
         versions={shelf.watch().filter((version) => version.text !== text)}
+        shown={text}
         describe={describeAnswer}
         onOpen={open}
       />

@@ -2,13 +2,7 @@
 import { Shelf } from "../shared/storage";
 import { examples, formatText, parseLink } from "./table";
 
-const shelves = new Map<string, Shelf>();
-
-function shelfOf(name: string): Shelf {
-  const shelf = shelves.get(name) ?? new Shelf(`castaway.logs.${name}`);
-  shelves.set(name, shelf);
-  return shelf;
-}
+const shelfOf = (name: string) => new Shelf(`castaway.logs.${name}`);
 
 /** The tables, as links. */
 export const tableShelf = () => shelfOf("table");
@@ -22,30 +16,21 @@ export const textShelf = (link: string) => shelfOf(`text.${encodeURIComponent(li
 /** The answers to a generated position, as URL parameters. */
 export const answerShelf = (position: string) => shelfOf(`answer.${position}`);
 
-let isPasted = false;
+/** Makes the next edit begin a new table, and keeps the one on the screen. */
+export const keepTable = () => tableShelf().open();
 
-/** Makes the next table a new one, because the visitor has pasted it over their own. */
-export function keepTable(): void {
-  isPasted = true;
-}
-
-/** Saves an edit of the table `from`. A switch to an example or to another saved table replaces nothing. */
+/** Saves an edit of the table `from`. An example isn't the visitor's work, so switching to one saves nothing. */
 export function saveTable(from: string, to: string): void {
-  const shelf = tableShelf();
-  const saved = shelf.versions().find(({ text }) => text === to);
-  if (saved) {
-    shelf.open(saved);
-  } else if (!Object.values(examples).includes(to)) {
-    shelf.continueFrom(isPasted ? "" : from);
-    shelf.save(to);
-  }
-  isPasted = false;
+  if (!Object.values(examples).includes(to)) tableShelf().save(to, from);
 }
 
-/** Saves the editor's text along with the table `to`, unless the page would write that table in the same way. */
-export function saveText(from: string, to: string, text?: string): void {
+/**
+ * Saves the editor's text along with the table `to`, unless the page would write that table in the same way. It takes
+ * the place of `shown`, the text that the editor had with the table `from`.
+ */
+export function saveText(from: string, shown: string | undefined, to: string, text = ""): void {
   const table = parseLink(to);
-  if (text === undefined) textShelf(from).adopt(); // closing the editor discards its text
-  if (from !== to) textShelf(from).save("");
-  textShelf(to).save(table && text === formatText(table) ? "" : (text ?? ""));
+  const kept = table && text === formatText(table) ? "" : text;
+  if (from !== to) textShelf(from).save("", shown);
+  textShelf(to).save(kept, from === to ? shown : undefined);
 }

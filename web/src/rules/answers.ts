@@ -27,7 +27,7 @@ export class Answer {
   constructor(blank: Blank, linked: string | undefined) {
     this.blank = blank;
     this.shelf = new Shelf(`castaway.rule.${blank.name}`);
-    this.text.value = linked ?? this.shelf.versions()[0]?.text ?? "";
+    this.text.value = linked ?? this.shelf.text;
   }
 
   /** The text as links and saved versions contain it. */
@@ -38,11 +38,6 @@ export class Answer {
   /** Returns the saved answers that differ from the one on the screen. */
   otherVersions(): Version[] {
     return this.shelf.watch().filter(({ text }) => text.trim() !== this.trimmed);
-  }
-
-  /** Returns the saved version of the text on the screen, if there is one. */
-  savedVersion(): Version | undefined {
-    return this.shelf.versions().find(({ text }) => text.trim() === this.trimmed);
   }
 
   get statement(): string {
@@ -69,14 +64,14 @@ export class Answers {
   #engine: SearchEngine | undefined;
   /** Counts starts and stops, so that a search notices that it is no longer wanted. */
   #round = 0;
-  #isEdited = false;
+  readonly #isShared: boolean;
 
   /** `link` may limit the blanks, and may have answers. Only without those are the saved ones used. */
   constructor(link: URLSearchParams, newEngine: () => SearchEngine) {
     const chosen = blanks.filter((b) => link.get("only")?.split(",").includes(b.name));
-    const isShared = blanks.some((b) => link.has(b.name));
+    this.#isShared = blanks.some((b) => link.has(b.name));
     this.list = (chosen.length > 0 ? chosen : blanks).map(
-      (b) => new Answer(b, isShared ? (link.get(b.name) ?? "") : undefined),
+      (b) => new Answer(b, this.#isShared ? (link.get(b.name) ?? "") : undefined),
     );
     this.#newEngine = newEngine;
   }
@@ -89,27 +84,30 @@ export class Answers {
     return { ...(names.length < blanks.length && { only: names.join() }), ...Object.fromEntries(filled) };
   }
 
-  /**
-   * Changes an answer and saves it. From then on, the sheet is the student's own work, so any answers that came from a
-   * link are saved too, though never in place of one that's already saved.
-   */
+  /** Changes an answer, and saves the sheet as it is on the screen, including any answers that came from a link. */
   edit(answer: Answer, text: string): void {
-    for (const other of this.list) {
-      if (other !== answer && !this.#isEdited && !other.savedVersion()) other.shelf.addOlder(other.trimmed);
-    }
-    this.#isEdited = true;
-
-    answer.shelf.open(answer.savedVersion());
+    const shown = answer.trimmed;
     this.#setText(answer, text);
-    answer.shelf.save(answer.trimmed);
+    answer.shelf.save(answer.trimmed, shown);
+    for (const { shelf, trimmed } of this.list.filter((other) => other !== answer && !other.isEmpty))
+      shelf.save(trimmed, trimmed);
   }
 
   /** Switches an answer to one of its other versions, and keeps the one that was on the screen. */
-  open(answer: Answer, version: Version): void {
-    if (!answer.savedVersion()) answer.shelf.addOlder(answer.trimmed);
-    this.#setText(answer, version.text);
-    answer.shelf.open(version);
-    answer.shelf.renew();
+  open(answer: Answer, { text }: Version): void {
+    answer.shelf.save(answer.trimmed, answer.trimmed);
+    answer.shelf.save(text);
+    this.#setText(answer, text);
+  }
+
+  /** Marks the saved answers that match the paper, for a student who returns. That needs no search. */
+  async confirmSaved(): Promise<void> {
+    if (this.#isShared) return;
+    for (const answer of this.list.filter((a) => !a.isEmpty)) {
+      const bug = answer.statement;
+      const state = this.running.value ? undefined : await this.#call({ bug, runs: 2 });
+      if (state?.agrees && state.done && bug === answer.statement) answer.state.value = state;
+    }
   }
 
   #setText(answer: Answer, text: string): void {

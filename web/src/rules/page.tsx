@@ -1,9 +1,10 @@
 import { computed, effect } from "@preact/signals";
 import { render } from "preact";
-import { useEffect, useState } from "preact/hooks";
+import { useEffect, useLayoutEffect, useState } from "preact/hooks";
 import { newSearchEngine } from "../engine/search";
 import { coreLessons, lessons } from "../lessons/lessons";
 import { DamagedLink } from "../shared/homework-link";
+import { LinkBox } from "../shared/link-box";
 import { Marked } from "../shared/prose";
 import { SavedWork } from "../shared/saved-work";
 import { pageUrl, rulesUrl, setAddress } from "../shared/site";
@@ -39,12 +40,12 @@ function RulesPage({ link }: { link: URLSearchParams }) {
   const [open, setOpen] = useState(answers.list.find((a) => !a.isEmpty) ?? answers.list[0]);
   const [help, setHelp] = useState("");
   useEffect(() => {
-    if (link.has("run")) void answers.start();
+    void (link.has("run") ? answers.start() : answers.confirmSaved());
     return () => answers.close();
   }, [answers, link]);
   // The address always has the answers, so that it can be reloaded, shared or handed in.
   // useSignalEffect would wait for the next frame, and a reload before that would lose the last edit.
-  useEffect(() => {
+  useLayoutEffect(() => {
     const url = computed(() => rulesUrl(answers.params));
     return effect(() => setAddress(url.value));
   }, [answers]);
@@ -63,7 +64,6 @@ function RulesPage({ link }: { link: URLSearchParams }) {
       {name}
     </button>
   );
-  const matches = answers.list.filter((a) => markOf(a.state.value) === "same").length;
   return (
     <>
       <SiteHeader current="Learn" />
@@ -75,9 +75,7 @@ function RulesPage({ link }: { link: URLSearchParams }) {
             {answers.list.length < blanks.length && <a href={rulesUrl()}>All blanks</a>}
           </p>
           <Sheet answers={answers} open={open} onOpen={setOpen} />
-          <p class="w-score">
-            {matches} of {answers.list.length} match the paper. Empty blanks use the paper’s rule.
-          </p>
+          <p class="w-score">{formatScore(answers.list)} Empty blanks use the paper’s rule.</p>
           <div class="w-bar">
             <div class="w-buttons">
               {answers.running.value ? (
@@ -94,14 +92,10 @@ function RulesPage({ link }: { link: URLSearchParams }) {
             {help === "Syntax" && <Syntax />}
             {help === "Hint" && open && <Hint answer={open} />}
             {help === "Share" && (
-              <label class="hand-in">
-                This link contains your answers. You can hand it in as homework:
-                <input
-                  readOnly
-                  value={new URL(rulesUrl(answers.params), location.href).href}
-                  onFocus={(event) => event.currentTarget.select()}
-                />
-              </label>
+              <LinkBox
+                label="This link contains your answers. You can hand it in as homework:"
+                url={new URL(rulesUrl(answers.params), location.href).href}
+              />
             )}
           </div>
           <p>
@@ -113,6 +107,16 @@ function RulesPage({ link }: { link: URLSearchParams }) {
       <SiteFooter />
     </>
   );
+}
+
+/** Counts the right answers. One that hasn't been checked isn't wrong. */
+function formatScore(answers: readonly Answer[]): string {
+  if (answers.every((a) => !markOf(a.state.value))) return "No answer has been checked yet.";
+
+  const matches = answers.filter((a) => markOf(a.state.value) === "same").length;
+  const unchecked = answers.filter((a) => !a.isEmpty && !a.problem.value && !markOf(a.state.value)).length;
+  const rest = unchecked > 0 ? `, and ${unchecked} ${unchecked === 1 ? "isn’t" : "aren’t"} checked yet` : "";
+  return `${matches} of ${answers.length} match the paper${rest}.`;
 }
 
 /** Stops the search. The same button then submits the form, which this click must not do. */
@@ -179,6 +183,7 @@ function AnswerLine({ answers, answer, open, onOpen }: Parameters<typeof Sheet>[
         title="Other saved answers"
         shelf={answer.shelf}
         versions={answer.otherVersions()}
+        shown={answer.trimmed}
         describe={(version) => version.text}
         onOpen={(version) => answers.open(answer, version)}
       />

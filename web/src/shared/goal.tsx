@@ -34,13 +34,3 @@ export function GoalLine({ goal, isNext }: { goal: Goal; isNext: boolean }) {
     </div>
   );
 }
-
-/** The link that a student hands in. */
-export function HandInLink({ url }: { url: string }) {
-  return (
-    <label class="hand-in">
-      Done. Hand in this link:
-      <input readOnly value={url} onFocus={(event) => event.currentTarget.select()} />
-    </label>
-  );
-}

@@ -1,5 +1,8 @@
 import { batch, signal, useComputed } from "@preact/signals";
-import { type Engine, type FrameUpdate, WorkerEngine } from "../engine/client";
+import { type FrameUpdate, WorkerEngine } from "../engine/client";
+import { loadRecording } from "../engine/load";
+import { finish, moveCommand } from "../engine/opening";
+import { RecordedEngine } from "../engine/recorded";
 import type { Command, Frame, Move, OutlineLine, Problem, Result } from "../engine/types";
 import type { SceneProps } from "./figure/scene";
 import { prefersReducedMotion } from "./motion";
@@ -44,7 +47,7 @@ export class Player {
   /** Menus and dragging stop time. Typing does so only between moves. */
   readonly holds = new Set<"menu" | "drag" | "view" | "typing">();
 
-  readonly #engine: Engine;
+  readonly engine: RecordedEngine<Command, FrameUpdate>;
   #queue: Promise<unknown> = Promise.resolve();
   #waiting = 0;
   #isCanceled = false;
@@ -54,8 +57,8 @@ export class Player {
   /** Whether the current move is played to its end, although playback is paused. */
   #playsOneMove = false;
 
-  constructor(engine: Engine = new WorkerEngine()) {
-    this.#engine = engine;
+  constructor(engine: RecordedEngine<Command, FrameUpdate>) {
+    this.engine = engine;
   }
 
   /** Calls `tick` with every animation frame from now on. */
@@ -115,7 +118,7 @@ export class Player {
     if (this.live.value) return this.live.value.move(move);
     const finishes = move.kind !== "move" && this.pausedBy.value === "";
     if (this.pausedBy.value === "lab") this.pausedBy.value = "";
-    return this.request({ kind: "move", move, finishes, ...(time && { time }) });
+    return this.request({ ...moveCommand(move, finishes), ...(time && { time }) });
   }
 
   /** Executes an action of the scenario language, such as "crash S1". */
@@ -160,7 +163,7 @@ export class Player {
 
   stop(reason: string): void {
     this.fatalError.value ||= reason;
-    this.#engine.stop();
+    this.engine.stop();
   }
 
   /** Plays for some seconds of real time. */
@@ -183,7 +186,7 @@ export class Player {
 
     if (beat.kind === "move" && !isRealTime && !this.pausedBy.value && (prefersReducedMotion || left <= 0)) {
       this.#moveElapsed = 0;
-      void this.#play({ kind: "finish" });
+      void this.#play(finish);
     } else if (this.#elapsed >= length) {
       if (!isRealTime && !prefersReducedMotion) this.progress.value = 1;
       void this.#play({
@@ -198,6 +201,8 @@ export class Player {
   #isPlaying({ beat }: Frame): boolean {
     const isHeld = [...this.holds].some((hold) => hold !== "typing" || beat.kind !== "move");
     if (isHeld || this.isAtPresent.value || this.fatalError.value) return false;
+    // A recording has no heartbeats between moves, so time stands still then until the engine has started.
+    if (this.engine.wouldWait({ kind: "play", time: beat.until })) return false;
     if (this.pausedBy.value) return this.#playsOneMove;
     return !(prefersReducedMotion && beat.kind === "idle" && this.speed.value !== "real time");
   }
@@ -222,13 +227,13 @@ export class Player {
       this.isSlow.value = true;
     }, 1000);
     try {
-      let update = await this.#engine.call(command);
+      let update = await this.engine.call(command);
       // Any other command ends a pending one, and an empty completion has no effect of its own.
       let wasCanceled = false;
       while (update.result.isPending) {
         wasCanceled = this.#isCanceled;
         if (wasCanceled) this.pausedBy.value ||= "lab";
-        update = await this.#engine.call({ kind: wasCanceled ? "complete" : "continue" });
+        update = await this.engine.call({ kind: wasCanceled ? "complete" : "continue" });
       }
       // These commands first simulate, and only then do what they were asked to.
       if (wasCanceled && ["move", "share", "scenario", "experiment", "grade"].includes(command.kind)) {
@@ -268,6 +273,13 @@ export class Player {
       this.#moveElapsed = 0;
     }
   }
+}
+
+/** Returns a player for the site's engine, which begins with a recording. */
+export function startPlayer(recordingUrl: string): Player {
+  const player = new Player(new RecordedEngine(new WorkerEngine(), loadRecording(recordingUrl)));
+  player.start();
+  return player;
 }
 
 /** Returns a field of the player's frame. The component renders again only when that field changes. */

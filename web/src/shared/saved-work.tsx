@@ -3,11 +3,21 @@ import type { Signal } from "@preact/signals";
 import { type ComponentChildren, render } from "preact";
 import { useState } from "preact/hooks";
 import { downloadText } from "./download";
-import { readSetting, Shelf, startStorage, unsaved, type Version, writeSetting } from "./storage";
+import {
+  readSetting,
+  requestPersistence,
+  Shelf,
+  saves,
+  startStorage,
+  unsaved,
+  type Version,
+  writeSetting,
+} from "./storage";
 
-/** Starts the storage, and warns the visitor whenever it refuses their work. */
+/** Starts the storage, asks the browser to keep what's saved, and warns the visitor whenever it refuses their work. */
 export function keepWork(): void {
   startStorage();
+  saves.subscribe((count) => count > 0 && requestPersistence());
   render(<UnsavedWarning />, document.body.appendChild(document.createElement("div")));
 }
 
@@ -32,7 +42,7 @@ function UnsavedWarning() {
 /**
  * Restores the unsent text of an input line, and saves it from now on whenever `isOwn` says the visitor wrote it.
  *
- * An input line has no list in which to discard versions, so an edit replaces even another tab's text. If that tab is
+ * An input line has no list in which to discard versions, so an edit discards even another tab's text. If that tab is
  * still open, it saves its text again.
  */
 export function keepTyped(name: string, typed: Signal<string>, isOwn = () => true): void {
@@ -40,18 +50,20 @@ export function keepTyped(name: string, typed: Signal<string>, isOwn = () => tru
   const tabKey = `castaway-tab.typed.${name}`;
   const saveAgain = () => {
     const text = readSetting(tabKey, "sessionStorage");
-    if (!text) return;
-    shelf.open(shelf.versions().find((version) => version.text === text));
-    shelf.save(text);
+    const saved = shelf.versions().find((version) => version.text === text);
+    if (saved) shelf.open(saved);
+    else if (text) shelf.save(text);
   };
   saveAgain();
   addEventListener("storage", saveAgain);
 
-  typed.value = shelf.current?.text ?? "";
+  let shown = shelf.text;
+  typed.value = shown;
   typed.subscribe((text) => {
-    if (!isOwn() || text === (shelf.current?.text ?? "")) return;
-    shelf.adopt();
-    shelf.save(text);
+    if (!isOwn() || text === shown) return;
+    shelf.discard(shown);
+    if (text !== "") shelf.save(text);
+    shown = text;
     writeSetting(tabKey, text, "sessionStorage");
   });
 }
@@ -59,6 +71,8 @@ export function keepTyped(name: string, typed: Signal<string>, isOwn = () => tru
 export interface VersionListProps {
   shelf: Shelf;
   versions: readonly Version[];
+  /** The text that is on the screen. */
+  shown: string | undefined;
   /** Returns the label of a version, whose text might be unreadable. */
   describe: (version: Version) => string;
   onOpen: (version: Version) => void;
@@ -67,14 +81,14 @@ export interface VersionListProps {
 }
 
 /** Lists versions, each with buttons to open and discard it. */
-export function VersionList({ shelf, versions, describe, onOpen, fileOf }: VersionListProps) {
+export function VersionList({ shelf, versions, shown, describe, onOpen, fileOf }: VersionListProps) {
   const [doomedKey, setDoomedKey] = useState("");
   return (
     <ul class="versions">
       {versions.map((version) => (
         <li key={version.key}>
           <button type="button" class="version" onClick={() => onOpen(version)}>
-            <span>{describe(version)}</span> <small>{formatStatus(shelf, version)}</small>
+            <span>{describe(version)}</span> <small>{formatStatus(version, shown)}</small>
           </button>
           {fileOf && (
             <button type="button" onClick={() => downloadText(...fileOf(version))}>
@@ -87,7 +101,7 @@ export function VersionList({ shelf, versions, describe, onOpen, fileOf }: Versi
             // The second click of a double click doesn't count as a confirmation.
             onClick={(event) =>
               doomedKey === version.key && event.detail < 2
-                ? shelf.discard(version)
+                ? shelf.discard(version.text)
                 : setDoomedKey(version.key)
             }
           >
@@ -99,10 +113,9 @@ export function VersionList({ shelf, versions, describe, onOpen, fileOf }: Versi
   );
 }
 
-function formatStatus(shelf: Shelf, version: Version): string {
-  const { key, time } = version;
+function formatStatus({ key, text, time }: Version, shown: string | undefined): string {
   const date = time > 0 && new Date(time).toLocaleString("en", { dateStyle: "medium", timeStyle: "short" });
-  const notes = [date, shelf.isOpen(version) && "open now", unsaved.value.has(key) && "not saved"];
+  const notes = [date, text === shown && "open now", unsaved.value.has(key) && "not saved"];
   return notes.filter(Boolean).join(" · ");
 }
 

@@ -45,54 +45,48 @@ export interface Version {
 export const unsaved = signal<ReadonlyMap<string, string>>(new Map());
 
 /** Counts the changes by any tab, so that a component that lists versions renders again. */
-const changes = signal(0);
+export const changes = signal(0);
+
+/** Counts the saves by this page. */
+export const saves = signal(0);
 
 /** The keys of the versions that this tab may replace, because it wrote them. */
 const ownKeys = new Set<string>();
 
+/** The key of the version that this page is on, or "" for none, by the name of its shelf. */
+const openKeys = new Map<string, string>();
+
 /**
- * Holds the versions of one piece of work, such as the answer to an exercise, and remembers which one this tab is on.
+ * Holds the versions of one piece of work, such as the answer to an exercise. Every page follows one rule:
  *
- * Tabs can't overwrite each other, because every save writes a new key (`NAME|TIME|RANDOM`) and then removes the
- * previous version only if this tab wrote it. A tab that continues another tab's version therefore works on a copy.
- * Version 0.1 of the site used the bare NAME as the key, which counts as one more version.
+ * A page opens the version that its tab was on, or else the newest one. Saving adds a version, which replaces the one
+ * on the screen only if this tab wrote that.
+ *
+ * Tabs can't overwrite each other, because each version has a new key, `NAME|TIME|RANDOM`. An empty version records
+ * that the visitor has cleared the work, so that a later visit doesn't open an older one.
  */
 export class Shelf {
   readonly #name: string;
-  readonly #names: readonly string[];
-  #current: Version | undefined;
-  /** Whether this page wrote the current version. */
-  #isAuthor = false;
-  #isSetAside = false;
 
-  /** Continues the version that this tab was on before a reload, or else the newest one. */
-  constructor(name: string, ...olderNames: string[]) {
+  constructor(name: string) {
     this.#name = name;
-    this.#names = [name, ...olderNames];
-
-    const key = readSetting(`${tabPrefix}${name}`, "sessionStorage");
-    const versions = key === "" ? [] : this.versions();
-    this.#current = versions.find((version) => version.key === key) ?? versions[0];
   }
 
-  /** The version that the next save continues. Another tab might have continued or discarded it by now. */
+  /** The version that a page opens. */
   get current(): Version | undefined {
-    return this.#current;
+    const key = openKeys.get(this.#name) ?? readSetting(tabPrefix + this.#name, "sessionStorage");
+    const all = key === "" ? [] : this.#all();
+    return all.find((version) => version.key === key) ?? all[0];
   }
 
-  /** Reports whether a version is the one on the screen. */
-  isOpen(version: Version): boolean {
-    return version.key === this.#current?.key && !this.#isSetAside;
+  get text(): string {
+    return this.current?.text ?? "";
   }
 
-  /** Returns all versions, newest first. */
+  /** Returns the versions to offer, newest first: one for each text that isn't empty. */
   versions(): Version[] {
-    const keys = new Set([...keysOf("localStorage"), ...unsaved.peek().keys()]);
-    const rank = (key: string) => this.#names.indexOf(key) >>> 0; // bare names come first among undated versions
-    return [...keys]
-      .filter((key) => this.#names.includes(key.split("|")[0] ?? ""))
-      .map((key) => ({ key, text: read(key) ?? "", time: Number(key.split("|")[1]) || 0 }))
-      .sort((a, b) => b.time - a.time || rank(a.key) - rank(b.key));
+    const seen = new Set([""]);
+    return this.#all().filter(({ text }) => !seen.has(text) && seen.add(text));
   }
 
   /** Like `versions`, but also subscribes the calling component to changes. */
@@ -101,100 +95,57 @@ export class Shelf {
     return this.versions();
   }
 
-  /** Continues a version. Without one, the next save adds a version and replaces none. */
+  /** Puts this tab on a version, or on none, without saving anything. */
   open(version?: Version): void {
-    this.#current = version;
-    this.#isAuthor = false;
-    this.#isSetAside = false;
-    writeSetting(`${tabPrefix}${this.#name}`, version?.key ?? "", "sessionStorage");
+    openKeys.set(this.#name, version?.key ?? "");
+    writeSetting(tabPrefix + this.#name, version?.key ?? "", "sessionStorage");
   }
 
-  /** Makes the next save add a version instead of replacing the current one. Until then, a reload returns to it. */
-  setAside(): void {
-    this.#isSetAside = true;
-  }
+  /** Makes `text` the newest version. If it's an edit, `shown` is the text that was on the screen. */
+  save(text: string, shown?: string): void {
+    const { current } = this;
+    const edited = current?.text === shown ? current : undefined;
+    const replaced = edited && isOwn(edited) ? edited : undefined;
+    const all = this.#all();
+    if (text === shown && edited && edited.key === all[0]?.key) return;
 
-  /** Prepares for an edit of `text`, which might come from a link. It will replace only a version with that text. */
-  continueFrom(text: string): void {
-    if (text !== this.#current?.text) this.open(this.versions().find((version) => version.text === text));
-  }
-
-  /** Lets the next save replace the current version even if another tab wrote it, as when the visitor discards it. */
-  adopt(): void {
-    if (this.#current) ownKeys.add(this.#current.key);
-  }
-
-  /** Saves a text if it has changed. If this tab wrote the current version, that's replaced, or discarded by "". */
-  save(text: string): void {
-    if (this.#isSetAside) this.open(this.versions().find((version) => version.text === text));
-    const old = this.#current;
-    if (text === (old?.text ?? "")) return;
-
-    const replaced = old && ownKeys.has(old.key) ? old : undefined;
-    if (text !== "") ownKeys.add(this.#add(text, replaced).key);
-    else if (replaced) this.discard(replaced);
-    else this.open();
-  }
-
-  /** Makes the current version the newest one, which doesn't make it this tab's own. */
-  renew(): void {
-    const old = this.#current;
-    if (!old) return;
-
-    const isOwn = ownKeys.has(old.key);
-    const { key } = this.#add(old.text, old);
-    if (isOwn) ownKeys.add(key);
-  }
-
-  /** Writes and opens a new version, which takes the place of `old`. */
-  #add(text: string, old: Version | undefined): Version {
-    const version = newVersion(this.#name, text, nextTime());
+    const version = { key: newKey(this.#name), text, time: lastTime };
+    const isNeeded = text !== "" || Boolean(all.find(({ key }) => key !== replaced?.key)?.text);
     // After a failure, the old version has to stay, since it's the only one that will outlast the tab.
-    const isStored = write(version.key, text);
-    if (old && (isStored || unsaved.peek().has(old.key))) remove(old.key);
-    this.open(version);
-    this.#isAuthor = true;
-    if (isStored) requestPersistence();
-    return version;
+    const isKept = !isNeeded || write(version.key, text);
+    if (replaced && (isKept || unsaved.peek().has(replaced.key))) remove(replaced.key);
+    if (isNeeded) ownKeys.add(version.key);
+    this.open(isNeeded ? version : undefined);
+    saves.value = saves.peek() + 1;
   }
 
-  /** Updates a detail, such as the playback position, in a version that this page wrote and nobody has continued. */
-  amend(text: string): void {
-    const old = this.#current;
-    if (!old || !this.#isAuthor || read(old.key) !== old.text) return;
-    const isUpdated = unsaved.peek().has(old.key) ? write(old.key, text) : writeSetting(old.key, text);
-    if (isUpdated) this.#current = { ...old, text };
-  }
-
-  /** Keeps a text without making it the newest version. */
-  addOlder(text: string): void {
-    if (text === "" || this.versions().some((version) => version.text === text)) return;
-    const version = newVersion(this.#name, text, 0);
-    write(version.key, text);
-    ownKeys.add(version.key);
-    this.open(version);
-  }
-
-  discard(version: Version): void {
-    remove(version.key);
-    if (version.key === this.#current?.key) this.open();
+  /** Removes the versions with a text, whichever tab wrote them. */
+  discard(text: string): void {
+    if (text === this.text) this.open();
+    for (const version of this.#all()) if (version.text === text) remove(version.key);
     for (const [key, text] of unsaved.peek()) write(key, text); // there may be room now
   }
+
+  #all(): Version[] {
+    return [...new Set([...keysOf("localStorage"), ...unsaved.peek().keys()])]
+      .filter((key) => key.startsWith(`${this.#name}|`))
+      .map((key) => ({ key, text: read(key) ?? "", time: Number(key.split("|")[1]) || 0 }))
+      .sort((a, b) => b.time - a.time || (a.key < b.key ? -1 : 1));
+  }
 }
+
+/** Reports whether this tab wrote a version. */
+export const isOwn = ({ key }: Version) => ownKeys.has(key);
 
 /** The prefix of the sessionStorage keys that name the tab's current versions. */
 const tabPrefix = "castaway-tab.";
 
 let lastTime = 0;
 
-/** Returns the time, but never the same one twice, so that this page's versions keep their order. */
-function nextTime(): number {
+/** Returns the key for a new version. No time is used twice, so that this page's versions keep their order. */
+function newKey(name: string): string {
   lastTime = Math.max(Date.now(), lastTime + 1);
-  return lastTime;
-}
-
-function newVersion(name: string, text: string, time: number): Version {
-  return { key: `${name}|${time}|${Math.random().toString(36).slice(2, 8)}`, text, time };
+  return `${name}|${lastTime}|${Math.random().toString(36).slice(2, 8)}`;
 }
 
 const read = (key: string) => unsaved.peek().get(key) ?? readSetting(key);
@@ -220,27 +171,37 @@ function setUnsaved(key: string, text: string | null): void {
   changes.value = changes.peek() + 1;
 }
 
-/**
- * Moves work that would end with this tab into localStorage. That includes versions that didn't fit earlier, and
- * whatever version 0.1 of the site kept in sessionStorage. Call it before the page reads any work.
- */
+/** Prepares the storage. Call it before the page reads any work. */
 export function startStorage(): void {
-  // In this order, `castaway.visit` becomes newer than `castaway.previous-visit`.
-  const keys = keysOf("sessionStorage").filter((key) => key.startsWith("castaway."));
-  for (const key of keys.sort()) {
-    const text = readSetting(key, "sessionStorage") ?? "";
-    if (key.includes("|")) {
-      write(key, text);
-      continue;
-    }
-
-    // Version 0.1 wrote visits to both areas, so drop the duplicate.
-    if (write(newVersion(key, text, nextTime()).key, text) && readSetting(key) === text) remove(key);
-    writeSetting(key, null, "sessionStorage");
-  }
+  // These didn't fit into localStorage earlier.
+  for (const key of keysOf("sessionStorage").filter(
+    (key) => key.startsWith("castaway.") && key.includes("|"),
+  ))
+    write(key, readSetting(key, "sessionStorage") ?? "");
+  migrate();
 
   addEventListener("storage", () => changes.value++);
+  addEventListener("pageshow", () => changes.value++); // a page that Back has restored has missed those events
   handOnOwnKeys();
+}
+
+/**
+ * Turns the work of earlier releases into versions. The first release kept one text for each piece of work, under its
+ * bare name and in either area. It kept the lab's run before the last under a second name, and "null" if there was none.
+ */
+function migrate(): void {
+  const isOld = (key: string) => /^castaway\.(previous-visit|visit$|(lesson|rule)\.[^|]*$)/.test(key);
+  for (const area of ["localStorage", "sessionStorage"] as const) {
+    // In this order, `castaway.visit` becomes newer than `castaway.previous-visit`.
+    for (const key of keysOf(area).filter(isOld).sort()) {
+      const text = readSetting(key, area) ?? "";
+      const renamed = key.replace("castaway.previous-visit", "castaway.visit");
+      // What the tab has kept is the newest. The rest has no time, and must get the same key in every tab.
+      const undated = `${renamed}|0|${renamed === key ? "-" : "-previous"}`;
+      const dated = area === "sessionStorage" ? newKey(renamed) : undated;
+      if (text === "null" || write(key.includes("|") ? renamed : dated, text)) writeSetting(key, null, area);
+    }
+  }
 }
 
 /**

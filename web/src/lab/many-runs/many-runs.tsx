@@ -9,6 +9,7 @@ import { Experiment } from "./experiment";
 import { Progress } from "./progress";
 import { describeScenario, readyQuestions, seedCounts } from "./questions";
 import { RunPicker } from "./run-picker";
+import { findVariants, parseVariants } from "./saved-variants";
 import { saveCsv } from "./sharing";
 import {
   ask,
@@ -38,7 +39,10 @@ export function ManyRuns({ player }: { player: Player }) {
 }
 
 function ExperimentView({ experiment, player }: { experiment: Experiment; player: Player }) {
-  const [view, setView] = useState<"plot" | "table" | "editor">("plot");
+  const [view, setView] = useState<"plot" | "table" | "editor">(() => {
+    const { text, ran } = parseVariants(findVariants(experiment.text)) ?? {};
+    return text === ran || !isShown("Scenario") ? "plot" : "editor"; // text that hasn't been run mustn't look lost
+  });
   const { heading, caption } = describeScenario(experiment.outline.value);
   const data = useMemo(
     () => ({ rows: experiment.rows(measure.value.name), measure: measure.value, seeds: experiment.seeds }),

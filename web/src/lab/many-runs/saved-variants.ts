@@ -33,8 +33,8 @@ export function findVariants(scenario: string): Version | undefined {
 export function saveVariants(from: string, text: string, ran = from): void {
   if (urlParams.embed) return;
   const version = findVariants(from);
-  if (version !== variantShelf.current) variantShelf.open(version);
+  variantShelf.open(version);
 
   const base = parseVariants(version)?.base ?? from;
-  variantShelf.save(text === base && ran === base ? "" : JSON.stringify({ base, ran, text }));
+  variantShelf.save(text === base && ran === base ? "" : JSON.stringify({ base, ran, text }), version?.text);
 }

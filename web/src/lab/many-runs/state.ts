@@ -6,7 +6,7 @@ import type { Frame } from "../../engine/types";
 import type { Player } from "../../shared/player";
 import type { Dot } from "../../shared/plot/layout";
 import { openRun, resume } from "../open";
-import { currentVisit, runShelf, type SavedVisit } from "../saved-visit";
+import { currentVisit, runShelf, type SavedVisit, shownVersion } from "../saved-visit";
 import { view } from "../state";
 import { parseUrlParams, urlParams } from "../url-params";
 import { Experiment } from "./experiment";
@@ -75,7 +75,7 @@ export async function enter(player: Player): Promise<void> {
 function lastVariants(own: Question, isUntouched: boolean) {
   const version = urlParams.embed ? undefined : variantShelf.current;
   const variants = parseVariants(version);
-  const isNewerThanRun = (version?.time ?? 0) > (runShelf().current?.time ?? Infinity);
+  const isNewerThanRun = (version?.time ?? 0) > (runShelf.current?.time ?? Infinity);
   return isUntouched || isNewerThanRun || variants?.base === own.text ? variants : undefined;
 }
 
@@ -92,7 +92,7 @@ export async function replay(player: Player, { variant, seed }: Dot, description
 
   const { text = "", start = 0 } = response;
   const visit = currentVisit(player);
-  replayed = { text, displaced: visit && { visit, version: runShelf().current } };
+  replayed = { text, displaced: visit && { visit, version: shownVersion() } };
   if (response.problem) player.notice.value = `The run can’t be replayed: ${response.problem.text}`;
   if (response.problem || !(await openRun(player, { kind: "open", text, time: Math.max(1, start) }))) {
     replayed = null;

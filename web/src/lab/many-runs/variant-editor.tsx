@@ -116,6 +116,7 @@ function SavedVariants({
       title="Saved variants"
       shelf={variantShelf}
       versions={versions}
+      shown={findVariants(experiment.text)?.text}
       describe={(version) => describe(version, outlines)}
       onOpen={onOpen}
     />

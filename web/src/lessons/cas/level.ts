@@ -26,9 +26,7 @@ interface Shown {
 /** Follows the learner through a level or an exercise, and returns what to show and the ways to continue. */
 export function useLevel({ name, page, saved }: LevelProps) {
   const { text } = page;
-  const [restored] = useState(
-    () => saved?.restore((params) => parsePlace(text, params), formatPlace) ?? openingOf(text),
-  );
+  const [restored] = useState(() => (saved ? parsePlace(text, saved.params) : openingOf(text)));
   const [shown, setShown] = useState<Shown>({
     place: { ...restored, phase: openingOf(text).phase, moves: [], checked: undefined },
   });
@@ -39,12 +37,16 @@ export function useLevel({ name, page, saved }: LevelProps) {
   const [, setWaiting] = useState<Place>(); // a change of the ref alone would not be rendered
   const { place, view } = shown;
 
+  /** The place on the screen, which an earlier render's callback may ask for. */
+  const onScreen = useRef(place);
   const show = (next: Shown, isRestoring = false) => {
     pending.current = undefined;
     setShown(next);
     setProgress("");
     // If the engine has failed, a reload should try the saved place again.
-    if (!next.problem && !isRestoring) saved?.save(formatPlace(next.place));
+    if (!next.problem && !isRestoring)
+      saved?.shelf?.save(formatPlace(next.place), formatPlace(onScreen.current));
+    onScreen.current = next.place;
     if (next.place.phase === "named") markCompleted(name);
   };
 
@@ -57,7 +59,6 @@ export function useLevel({ name, page, saved }: LevelProps) {
       if (pending.current !== to) return undefined;
       if (response?.view) return response.view;
       if (!response?.progress) {
-        if (to === restored) saved?.setAside();
         show({ place, view, problem, mistakes: response?.mistakes }, to === restored);
         return undefined;
       }

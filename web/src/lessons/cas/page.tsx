@@ -2,6 +2,7 @@ import { EmbedButton } from "../../shared/embed-button";
 import { Marked } from "../../shared/prose";
 import { casTrack, formatPosition } from "../course";
 import { Frame } from "../frame";
+import { SavedPlaces } from "../saved-place";
 import { Strip } from "../strip";
 import { actionsOf, backOf, presenterAction } from "./actions";
 import { Board } from "./board";
@@ -48,7 +49,7 @@ export function TaskPage(props: LevelProps) {
     >
       <Story level={level} />
       {level.problem && <p role="alert">That didn’t work: {level.problem}.</p>}
-      {props.saved?.versions}
+      <SavedPlaces saved={props.saved} shown={formatPlace(place)} />
     </Frame>
   );
 }

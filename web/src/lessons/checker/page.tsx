@@ -5,7 +5,7 @@ import { pageUrl } from "../../shared/site";
 import { casTrack, formatPosition, checkerLesson as lesson } from "../course";
 import { Frame, Hint, hintAction, primaryAction, undoAction } from "../frame";
 import { markCompleted } from "../progress";
-import type { SavedPlace } from "../saved-place";
+import { type SavedPlace, SavedPlaces } from "../saved-place";
 import { Strip } from "../strip";
 import { Board, Recap } from "./board";
 import {
@@ -49,7 +49,7 @@ export function CheckerLesson({ saved }: { saved?: SavedPlace }) {
           <small class="h-wide">Your rule</small> {lesson.rule}
         </p>
         <Names />
-        {saved?.versions}
+        <SavedPlaces saved={saved} shown={formatPlace(place)} />
       </Frame>
     );
   }
@@ -91,22 +91,20 @@ export function CheckerLesson({ saved }: { saved?: SavedPlace }) {
       attention={isSolved || hasClaimed || hints > 0 ? "end" : "start"}
     >
       <Story puzzle={puzzle} place={place} dots={dots} hints={hints} isSolved={isSolved} />
-      {saved?.versions}
+      <SavedPlaces saved={saved} shown={formatPlace(place)} />
     </Frame>
   );
 }
 
 /** Holds the learner's place, and what is not saved with it: a drag in progress, and the number of hints. */
 function usePlace(saved: SavedPlace | undefined) {
-  const [place, setPlace] = useState(
-    () => saved?.restore(parsePlace, formatPlace) ?? parsePlace(new URLSearchParams()),
-  );
+  const [place, setPlace] = useState(() => parsePlace(saved?.params ?? new URLSearchParams()));
   const [drag, setDrag] = useState<Move | undefined>(undefined);
   const [hints, setHints] = useState(0);
 
   const go = (change: Partial<Place>) => {
     setPlace({ ...place, ...change });
-    saved?.save(formatPlace({ ...place, ...change }));
+    saved?.shelf?.save(formatPlace({ ...place, ...change }), formatPlace(place));
   };
   const open = (puzzle: number) => {
     const isFinished = place.isFinished || puzzle === texts.length;

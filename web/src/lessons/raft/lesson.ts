@@ -12,6 +12,7 @@ import {
   formatPlace,
   openingOf,
   type Place,
+  parsePlace,
   plannedMoves,
   resultOf,
   runOf,
@@ -54,15 +55,12 @@ export function useLesson({ text, page, initial, saved, homework = 0 }: RaftLess
   const enter = (next: Visit) => {
     setVisit(next);
     if (next.place.phase === "named") markCompleted(text.name);
-    // Solved homework keeps its hand-in link, even if the student plays on.
-    if (homework && view.win) saved?.setAside();
-    saved?.save(formatPlace(next.place));
+    saved?.shelf?.save(formatPlace(next.place), formatPlace(visit.place));
   };
 
-  const { place, view, isPending, ...engine } = useView(page, visit.place, () => {
-    saved?.setAside();
-    setVisit({ place: openingOf(page) });
-  });
+  const { place, view, isPending, ...engine } = useView(page, visit.place, () =>
+    setVisit({ place: openingOf(page) }),
+  );
   const run = runOf(page, place);
   const go = (to: Place) => {
     const isSameRun = to.phase === "run" && place.phase === "run" && to.run === place.run;
@@ -118,7 +116,10 @@ export function useLesson({ text, page, initial, saved, homework = 0 }: RaftLess
 
   useLayoutEffect(() => {
     // A restored place isn't running, and mustn't replace a newer attack.
-    if (view.win && visit.isRunning && place.run === 0 && place.source === "you" && !homework)
+    if (!view.win || !visit.isRunning || place.run > 0 || place.source !== "you") return;
+    // With the mark, solved homework differs from what's on the screen, so playing on won't replace it.
+    if (homework) saved?.shelf?.save(formatPlace({ ...place, isSolved: true }), formatPlace(place));
+    else
       saveAttack(text.name, [
         ...place.moves.map((move) => `${describeMove(move, page, run.level)}.`),
         view.win.text,
@@ -141,6 +142,8 @@ export function useLesson({ text, page, initial, saved, homework = 0 }: RaftLess
     text,
     page,
     homework,
+    /** The moves of the homework that the student has solved last, if any. */
+    solution: homework ? savedSolution(page, saved) : undefined,
     place,
     run,
     view,
@@ -162,6 +165,11 @@ export function useLesson({ text, page, initial, saved, homework = 0 }: RaftLess
     undo,
     back: wanted.source === "you" ? (undo ?? leave) : (leave ?? undo),
   };
+}
+
+function savedSolution(page: Page, saved: SavedPlace | undefined): readonly string[] | undefined {
+  const places = saved?.shelf?.watch().map(({ text }) => parsePlace(page, new URLSearchParams(text)));
+  return places?.find((place) => place.isSolved)?.moves;
 }
 
 function chooseHint(

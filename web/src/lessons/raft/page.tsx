@@ -4,6 +4,7 @@ import { EmbedButton } from "../../shared/embed-button";
 import { pageUrl } from "../../shared/site";
 import { formatPosition, raftTrack } from "../course";
 import { Frame } from "../frame";
+import { SavedPlaces } from "../saved-place";
 import { Strip } from "../strip";
 import { actionsOf, nextAction } from "./actions";
 import { Board } from "./board";
@@ -46,7 +47,7 @@ export function RaftLesson(props: RaftLessonProps) {
           <LabLink lesson={lesson} />
         </Names>
       )}
-      {props.saved?.versions}
+      <SavedPlaces saved={props.saved} shown={formatPlace(place)} />
     </Frame>
   );
 }

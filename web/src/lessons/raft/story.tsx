@@ -2,7 +2,7 @@
 import type { ComponentChildren } from "preact";
 import { describeMessages } from "../../shared/figure/scene";
 import { Icon } from "../../shared/figure/targets";
-import { HandInLink } from "../../shared/goal";
+import { LinkBox } from "../../shared/link-box";
 import { Prose } from "../../shared/prose";
 import { lessonsUrl, pageUrl } from "../../shared/site";
 import { LessonBugs } from "../bugs";
@@ -18,6 +18,7 @@ import { endOf, messagesOf } from "./playback";
 /** The rule that is under attack, a sentence for each move, and what the learner should know now. */
 export function Moves({ lesson }: { lesson: Lesson }) {
   const { text, page, place, run, result, homework } = lesson;
+  const solution = result === "broken" ? place.moves : lesson.solution;
   return (
     <>
       {place.run > 0 && (
@@ -30,7 +31,12 @@ export function Moves({ lesson }: { lesson: Lesson }) {
       <Steps lesson={lesson} />
       <Advice lesson={lesson} />
       {result === "broken" && place.source === "you" && <Score lesson={lesson} />}
-      {result === "broken" && homework > 0 && <HandInLink url={handInUrl(lesson)} />}
+      {solution && homework > 0 && (
+        <LinkBox
+          label={`${result === "broken" ? "Done" : "You’ve solved this before"}. Hand in this link:`}
+          url={handInUrl(lesson, solution)}
+        />
+      )}
       {(result === "broken" || (result === "held" && (!run.level || run.improves))) && !homework && (
         <p>
           {result === "broken" && run.level && <b>{run.outcome} </b>}
@@ -41,8 +47,8 @@ export function Moves({ lesson }: { lesson: Lesson }) {
   );
 }
 
-function handInUrl({ text, homework, place }: Lesson): string {
-  const params = `${text.name}&homework=${homework}&moves=${formatMoves(place.moves)}`;
+function handInUrl({ text, homework }: Lesson, moves: readonly string[]): string {
+  const params = `${text.name}&homework=${homework}&moves=${formatMoves(moves)}`;
   return new URL(lessonsUrl(params), location.href).href;
 }
 

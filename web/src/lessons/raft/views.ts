@@ -1,7 +1,11 @@
 // Where the page gets the view of a place: from the views that were computed with the site, or else from the engine.
 import { useEffect, useLayoutEffect, useState } from "preact/hooks";
+import recording from "../../../engine/recordings/lesson.json?url&no-inline";
 import type { Hint, Level, Query, View } from "../../engine/level";
+import { loadRecording } from "../../engine/load";
+import { levelCommand } from "../../engine/opening";
 import type { Page, Run } from "../../engine/raft-page";
+import { RecordedEngine } from "../../engine/recorded";
 import { newSearchEngine, type SearchEngine } from "../../engine/search";
 import { type Place, runOf } from "./place";
 
@@ -11,17 +15,21 @@ const engines = new Map<"moves" | "hints", SearchEngine>();
 /** The level does not know one of the moves. */
 class InvalidMoves extends Error {}
 
+/** Lesson 1 is the only one without faults. It's a visitor's first, so its first moves are recorded. */
+const isFirstLevel = (level: Level) => !level.features;
+
+const startEngine = (isRecorded: boolean): SearchEngine =>
+  isRecorded ? new RecordedEngine(newSearchEngine(), loadRecording(recording)) : newSearchEngine();
+
 /** Sends a query to the engine, which it starts if necessary. */
 async function play(level: Level, query: Query): Promise<View> {
   const purpose = query.wantsHint ? "hints" : "moves";
-  const engine = engines.get(purpose) ?? newSearchEngine();
+  const engine = engines.get(purpose) ?? startEngine(purpose === "moves" && isFirstLevel(level));
   engines.set(purpose, engine);
-  const { played, problem } = await engine
-    .call({ bug: "", runs: 0, play: { level, query } })
-    .catch((error) => {
-      engines.delete(purpose);
-      throw error;
-    });
+  const { played, problem } = await engine.call(levelCommand(level, query)).catch((error) => {
+    engines.delete(purpose);
+    throw error;
+  });
   if (!played) throw new InvalidMoves(problem);
   return played;
 }
@@ -60,7 +68,7 @@ export function useView(page: Page, wanted: Place, onInvalid: () => void) {
 
   // The first tap should not have to wait for the download, or for the opening.
   useEffect(() => {
-    if (run.level) play(run.level, { moves: [] }).catch(() => {}); // the next move reports a failure
+    if (run.level) play(run.level, { moves: [], isReplay: false }).catch(() => {}); // the next move reports a failure
   }, [run]);
 
   useLayoutEffect(() => {
