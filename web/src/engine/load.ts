@@ -76,7 +76,7 @@ async function compile(name: string, url: string, onProgress: (progress: number)
     );
   }
 
-  // A service worker unpacks the module itself, and keeps the result.
+  // A service worker unpacks the module itself.
   const needsUnpacker = import.meta.env.MODE === "site" && !navigator.serviceWorker?.controller;
   const response = needsUnpacker ? fetchWithUnpacker(url) : await fetch(url);
   if (!response.ok) throw new Error(`status ${response.status}`);

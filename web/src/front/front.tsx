@@ -8,7 +8,7 @@ import { type Player, pictureAt } from "../shared/player";
 import { pageUrl } from "../shared/site";
 import { SiteFooter, SiteHeader } from "../shared/site-header";
 import { unsaved } from "../shared/storage";
-import { act } from "./moves";
+import { act, lastMove } from "./moves";
 import { Uses } from "./uses";
 
 /** What the page shows until its script has run. It is the same as the engine's first frame. */
@@ -126,10 +126,14 @@ function MainButton({ player }: Props) {
 
 function Actions({ player }: Props) {
   const frame = frameOf(player);
-  // The lab opens the saved run. If the browser refuses to save it, a link has to carry it.
+  // The lab opens the saved run, so a move that's waiting has to be made first. If the browser refuses to save the
+  // run, a link has to carry it.
   const carryOver = async (event: Event) => {
-    if (unsaved.value.size === 0) return;
+    if (unsaved.value.size === 0 && !player?.engine.isWaiting.value) return;
     event.preventDefault();
+    await lastMove;
+    if (unsaved.value.size === 0) return location.assign(pageUrl("lab"));
+
     const { link = "" } = (await player?.send({ kind: "share" })) ?? {};
     location.assign(pageUrl("lab", `${link.slice(1)}&from=front`));
   };

@@ -6,7 +6,8 @@ import { saveVisit, setOpened, startAutosave } from "../lab/saved-visit";
 import type { Player } from "../shared/player";
 import { startStorage } from "../shared/storage";
 
-let lastMove: Promise<unknown> | undefined;
+/** Settles once the visitor's moves so far have been made. */
+export let lastMove: Promise<unknown> | undefined;
 
 /**
  * Makes a move once the previous one has played out, so that a second crash comes after the election. If the move is no
@@ -26,9 +27,8 @@ export function act(player: Player, text: string, isPossible: (frame: Frame) => 
 /** Saves the run from now on as one of the lab's, which therefore opens it however the visitor gets there. */
 function keepRun(player: Player): void {
   startStorage();
-  setOpened(player, {
-    visit: { scenario: player.saved.value, time: 0, draft: "", origin: "", isChanged: false },
-  });
+  const scenario = player.saved.value;
+  setOpened(player, { visit: { scenario, time: 0, draft: "", origin: scenario, isChanged: false } });
   startAutosave(player);
   computed(() => player.frame.value?.beat.kind).subscribe(() => saveVisit(player));
 }

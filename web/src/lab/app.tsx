@@ -173,7 +173,7 @@ function Title({ player, isVisible }: { player: Player; isVisible: boolean }) {
 
 function Notices({ player }: { player: Player }) {
   const [wasCanceled, setCanceled] = useState(false);
-  const isSlow = player.isSlow.value && !player.engine.isWaiting.value;
+  const isSlow = player.isSlow.value && !player.engine.isWaiting.value && downloadProgress.value === 1;
   useEffect(() => setCanceled(false), [isSlow]);
   const stop = () => {
     if (wasCanceled) player.stop("it was stopped");

@@ -52,6 +52,8 @@ const isBlank = (visit: Visit | null) => visit !== null && !visit.isChanged && v
 
 const isSameRun = (a: Visit, b: Visit) => a.scenario === b.scenario && a.origin === b.origin;
 
+const isSameWork = (a: Visit, b: Visit) => isSameRun(a, b) && a.draft === b.draft;
+
 export const hasGoals = ({ scenario }: Visit) => /^goal /m.test(scenario);
 
 /** Returns the saved runs, newest first, including unreadable ones. An embedded lab has none. */
@@ -71,7 +73,7 @@ export function savedVisits(): (SavedVisit & { version: Version })[] {
 /** Returns the run for "Back to your run". It prefers homework and runs built from scratch to changed examples. */
 export function previousVisit(): SavedVisit | undefined {
   void openedVisit.value; // the current version changes along with it
-  const others = savedVisits().filter(({ version }) => version.text !== shownText);
+  const others = savedVisits().filter(({ visit }) => !known || !isSameWork(visit, known));
   return others.find(({ visit }) => visit.origin === "" || hasGoals(visit)) ?? others[0];
 }
 
@@ -90,7 +92,7 @@ export function lastVisit(): SavedVisit | undefined {
 
   const version = [runShelf.current, ...saved.map((s) => s.version)].find((version) => {
     const other = parseVisit(version?.text ?? null);
-    return other && isSameRun(other, visit) && other.draft === visit.draft;
+    return other && isSameWork(other, visit);
   });
   // Without one, the tab that wrote the version has continued or discarded it.
   return version ? { visit, version } : newest;
@@ -204,8 +206,9 @@ function keepSeparately(visit: Visit): void {
 
 /** Discards the unrun text, even if another tab saved it. */
 export function discardDraft(): void {
-  if (shownText) runShelf.discard(shownText);
-  draft.value = null;
+  const withDraft = shownText;
+  draft.value = null; // this saves the run without it, unless the engine has stopped
+  if (withDraft && withDraft !== shownText) runShelf.discard(withDraft);
 }
 
 /** Makes the next page load start a new run, because this one might stop the engine again. */

@@ -105,8 +105,8 @@ async function openAddress(player: Player, saved: SavedVisit | undefined): Promi
   if (question !== "") {
     // Somebody who follows the link wants to see the answer, even if they have changed this question before.
     const origin = questions.find((q) => q.name === question)?.scenario;
-    const goesOn = saved?.visit.isChanged && saved.visit.origin === origin && isRevisit();
-    return (goesOn && (await resume(player, saved))) || openLinkedQuestion(player);
+    const last = [saved, ...savedVisits()].find((c) => c?.visit.origin === origin);
+    return (last?.visit.isChanged && isRevisit() && (await resume(player, last))) || openLinkedQuestion(player);
   }
 
   const response = file ? await fetch(new URL("run.scenario", document.baseURI)) : null;

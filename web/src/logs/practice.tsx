@@ -122,6 +122,11 @@ function Position({ level, lastLevel, seed, onLevel, onNext }: PositionProps) {
   const { table, asks, problem, isPending } = response;
   const { answers, feedback } = isPending ? { answers: undefined, feedback: undefined } : response;
 
+  // After a reload, the address may name a run that is gone.
+  useLayoutEffect(() => {
+    if (!watched && address.value.run) go({ ...address.value, run: undefined }, "minor");
+  }, [watched, address.value.run]);
+
   if (table && watched && address.value.run) {
     const onMove = (stepIndex: number) => setWork({ watched: { ...watched, stepIndex } });
     return <RunView table={table} {...watched} onMove={onMove} onClose={() => history.back()} />;
@@ -141,7 +146,7 @@ function Position({ level, lastLevel, seed, onLevel, onNext }: PositionProps) {
   // The run has its own entry in the history, so that Back returns to this question.
   const watch = (choice: RunChoice) => {
     setWork({ watched: { choice, stepIndex: 0 } });
-    go({ ...address.value, run: "counterexample" }, address.value.run ? "minor" : "major");
+    go({ ...address.value, run: "counterexample" });
   };
   const choice = feedback && answers && counterexampleOf(feedback, answers);
   const below = (

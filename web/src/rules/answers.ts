@@ -103,9 +103,11 @@ export class Answers {
   /** Marks the saved answers that match the paper, for a student who returns. That needs no search. */
   async confirmSaved(): Promise<void> {
     if (this.#isShared) return;
+    const round = this.#round;
     for (const answer of this.list.filter((a) => !a.isEmpty)) {
+      if (round !== this.#round) return;
       const bug = answer.statement;
-      const state = this.running.value ? undefined : await this.#call({ bug, runs: 2 });
+      const state = await this.#call({ bug, runs: 2 });
       if (state?.agrees && state.done && bug === answer.statement) answer.state.value = state;
     }
   }

@@ -194,12 +194,15 @@ function migrate(): void {
   for (const area of ["localStorage", "sessionStorage"] as const) {
     // In this order, `castaway.visit` becomes newer than `castaway.previous-visit`.
     for (const key of keysOf(area).filter(isOld).sort()) {
-      const text = readSetting(key, area) ?? "";
+      const text = readSetting(key, area);
+      writeSetting(key, null, area); // a full storage needs the room
+      if (text === null || text === "null") continue;
+
       const renamed = key.replace("castaway.previous-visit", "castaway.visit");
       // What the tab has kept is the newest. The rest has no time, and must get the same key in every tab.
       const undated = `${renamed}|0|${renamed === key ? "-" : "-previous"}`;
       const dated = area === "sessionStorage" ? newKey(renamed) : undated;
-      if (text === "null" || write(key.includes("|") ? renamed : dated, text)) writeSetting(key, null, area);
+      if (!write(key.includes("|") ? renamed : dated, text)) writeSetting(key, text, area);
     }
   }
 }

@@ -64,7 +64,9 @@ export function VariantEditor({ experiment, onDone }: { experiment: Experiment; 
     saveVariants(experiment.text, changed);
   };
   const cancel = () => {
+    const edits = findVariants(experiment.text);
     saveVariants(experiment.text, experiment.text);
+    if (edits && parseVariants(edits)?.text !== experiment.text) variantShelf.discard(edits.text);
     onDone();
   };
   const open = (version: Version) => {
