@@ -14,8 +14,8 @@ import (
 	"github.com/castaway-kv/castaway/etcdtest/internal/config"
 	"github.com/castaway-kv/castaway/etcdtest/internal/explore"
 	"github.com/castaway-kv/castaway/etcdtest/internal/outcome"
-	"github.com/castaway-kv/castaway/internal/depth"
 	"github.com/castaway-kv/castaway/internal/seedtest"
+	"github.com/castaway-kv/castaway/internal/testutil/depth"
 )
 
 // generatedProgram is a client that works on one key, which a reliable client writes too.

@@ -27,8 +27,8 @@ import (
 	"github.com/castaway-kv/castaway/etcdtest/internal/explore"
 	"github.com/castaway-kv/castaway/etcdtest/internal/outcome"
 	"github.com/castaway-kv/castaway/etcdtest/internal/wire"
-	"github.com/castaway-kv/castaway/internal/golden"
 	"github.com/castaway-kv/castaway/internal/seedtest"
+	"github.com/castaway-kv/castaway/internal/testutil/golden"
 )
 
 // runSeed calls test on the simulated cluster, and returns the faults that it has had.

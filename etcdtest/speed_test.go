@@ -20,7 +20,7 @@ import (
 	"github.com/castaway-kv/castaway/etcdtest/faults"
 	"github.com/castaway-kv/castaway/etcdtest/internal/programs"
 	"github.com/castaway-kv/castaway/internal/cputime"
-	"github.com/castaway-kv/castaway/internal/depth"
+	"github.com/castaway-kv/castaway/internal/testutil/depth"
 )
 
 var rounds = flag.Int("speed", 0, "run this `number` of rounds of each measurement")

@@ -16,9 +16,9 @@ import (
 	"time"
 
 	"github.com/castaway-kv/castaway/etcdtest"
-	"github.com/castaway-kv/castaway/internal/depth"
 	"github.com/castaway-kv/castaway/internal/goruntime"
 	"github.com/castaway-kv/castaway/internal/seedtest/gotest"
+	"github.com/castaway-kv/castaway/internal/testutil/depth"
 )
 
 var subjectFlag = flag.String("subject", "", "the `name` of the subject that TestSubject runs; many fail on purpose")

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/castaway-kv/castaway/examples"
-	"github.com/castaway-kv/castaway/internal/golden"
+	"github.com/castaway-kv/castaway/internal/testutil/golden"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 )
 

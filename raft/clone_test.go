@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/castaway-kv/castaway/internal/depth"
+	"github.com/castaway-kv/castaway/internal/testutil/depth"
 	"github.com/castaway-kv/castaway/raft"
 )
 

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/castaway-kv/castaway/internal/golden"
+	"github.com/castaway-kv/castaway/internal/testutil/golden"
 )
 
 // TestTranscripts runs the transcripts in testdata and compares their output. A transcript violates a property if and

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/castaway-kv/castaway/internal/depth"
+	"github.com/castaway-kv/castaway/internal/testutil/depth"
 	"github.com/castaway-kv/castaway/rafttest/internal/faults"
 	"github.com/castaway-kv/castaway/rafttest/internal/rafts/kv"
 	"github.com/castaway-kv/castaway/rafttest/internal/rafts/mutex"

@@ -7,12 +7,12 @@ import (
 	"syscall/js"
 	"time"
 
-	"github.com/castaway-kv/castaway/wasm/internal/manyruns"
-	"github.com/castaway-kv/castaway/wasm/internal/protocol"
-	"github.com/castaway-kv/castaway/wasm/internal/search"
-	"github.com/castaway-kv/castaway/wasm/internal/session"
-	"github.com/castaway-kv/castaway/wasm/internal/simshell"
-	"github.com/castaway-kv/castaway/wasm/internal/tables"
+	"github.com/castaway-kv/castaway/wasm/internal/lab/manyruns"
+	"github.com/castaway-kv/castaway/wasm/internal/lab/protocol"
+	"github.com/castaway-kv/castaway/wasm/internal/lab/search"
+	"github.com/castaway-kv/castaway/wasm/internal/lab/session"
+	"github.com/castaway-kv/castaway/wasm/internal/lab/simshell"
+	"github.com/castaway-kv/castaway/wasm/internal/learn/tables"
 )
 
 // service executes a command, and returns the response. Both are JSON.

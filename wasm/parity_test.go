@@ -17,11 +17,11 @@ import (
 	"testing/synctest"
 
 	"github.com/castaway-kv/castaway/examples"
-	"github.com/castaway-kv/castaway/internal/depth"
 	"github.com/castaway-kv/castaway/internal/goruntime"
+	"github.com/castaway-kv/castaway/internal/testutil/depth"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
-	"github.com/castaway-kv/castaway/wasm/internal/protocol"
-	"github.com/castaway-kv/castaway/wasm/internal/session"
+	"github.com/castaway-kv/castaway/wasm/internal/lab/protocol"
+	"github.com/castaway-kv/castaway/wasm/internal/lab/session"
 )
 
 // engine executes commands sequentially.

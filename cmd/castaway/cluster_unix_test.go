@@ -13,7 +13,7 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/castaway-kv/castaway/internal/depth"
+	"github.com/castaway-kv/castaway/internal/testutil/depth"
 )
 
 // However castaway cluster ends, the command's descendants end too, even those that ignore SIGINT and SIGTERM.

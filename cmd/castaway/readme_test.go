@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/castaway-kv/castaway/internal/golden"
+	"github.com/castaway-kv/castaway/internal/testutil/golden"
 )
 
 // testedDocuments are the documents whose commands are run.

@@ -7,7 +7,7 @@ import (
 
 	"github.com/castaway-kv/castaway/fuzz"
 	"github.com/castaway-kv/castaway/fuzz/generate"
-	"github.com/castaway-kv/castaway/internal/depth"
+	"github.com/castaway-kv/castaway/internal/testutil/depth"
 )
 
 // A campaign that is saved and restored makes the same runs as one that never stopped.

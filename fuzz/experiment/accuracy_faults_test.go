@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/castaway-kv/castaway/fuzz/experiment"
-	"github.com/castaway-kv/castaway/internal/depth"
+	"github.com/castaway-kv/castaway/internal/testutil/depth"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 

@@ -10,8 +10,8 @@ import (
 	"testing"
 
 	"github.com/castaway-kv/castaway/fuzz/experiment"
-	"github.com/castaway-kv/castaway/internal/depth"
-	"github.com/castaway-kv/castaway/internal/golden"
+	"github.com/castaway-kv/castaway/internal/testutil/depth"
+	"github.com/castaway-kv/castaway/internal/testutil/golden"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/scenario"

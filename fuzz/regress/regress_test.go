@@ -15,7 +15,7 @@ import (
 	"testing"
 
 	"github.com/castaway-kv/castaway/fuzz"
-	"github.com/castaway-kv/castaway/internal/overlaytest"
+	"github.com/castaway-kv/castaway/internal/testutil/overlaytest"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 )

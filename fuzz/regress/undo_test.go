@@ -1,6 +1,6 @@
 package regress
 
-import "github.com/castaway-kv/castaway/internal/overlaytest"
+import "github.com/castaway-kv/castaway/internal/testutil/overlaytest"
 
 // undo takes back the fix of one scenario.
 type undo struct {

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/castaway-kv/castaway/internal/depth"
-	"github.com/castaway-kv/castaway/internal/overlaytest"
+	"github.com/castaway-kv/castaway/internal/testutil/depth"
+	"github.com/castaway-kv/castaway/internal/testutil/overlaytest"
 )
 
 // scriptInOtherFile belongs to TestScenarioFailures.

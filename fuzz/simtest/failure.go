@@ -13,9 +13,9 @@ import (
 	"github.com/castaway-kv/castaway/linearize/crosscheck/picture"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/check"
-	"github.com/castaway-kv/castaway/raftsim/runpage"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 	"github.com/castaway-kv/castaway/raftsim/trace"
+	"github.com/castaway-kv/castaway/report/runpage"
 )
 
 // smallestRun is the heading of a report about a shrunk run.

@@ -18,7 +18,7 @@ import (
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/check"
-	"github.com/castaway-kv/castaway/raftsim/runpage"
+	"github.com/castaway-kv/castaway/report/runpage"
 )
 
 // Recover ends all faults, waits for the functions passed to [Cluster.Go], and then waits until the members have

@@ -223,7 +223,7 @@ func TestForbiddenImportsAreFound(t *testing.T) {
 		{"kv", "raft", true},
 		{"raft", "replica", true},
 		{"replica", "raftsim", true},
-		{"raftsim", "wasm/internal/session", true},
+		{"raftsim", "wasm/internal/lab/session", true},
 		{"wasm", "cmd/castaway", true},
 		{"internal/mix", "kv", true},
 		{"fuzz", "fuzz/internal/audit", false},

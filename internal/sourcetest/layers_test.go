@@ -11,24 +11,24 @@ const module = "github.com/castaway-kv/castaway"
 // layers lists the top-level folders, the highest first. A package imports packages of its own layer and of those
 // below. docs/internals/architecture.md shows the same order.
 var layers = []string{
-	"tools", "cmd", "wasm", "web", "teach", "etcdtest", "rafttest", "fuzz", "server",
+	"tools", "cmd", "wasm", "web", "teach", "etcdtest", "rafttest", "fuzz", "report", "server",
 	"raftsim", "linearize", "replica", "raft", "kv", "examples", "internal",
 }
 
 // pureLayers lists the layers whose packages must be pure.
-var pureLayers = []string{"fuzz", "raftsim", "linearize", "replica", "raft", "kv", "internal"}
+var pureLayers = []string{"fuzz", "report", "raftsim", "linearize", "replica", "raft", "kv", "internal"}
 
 // impure lists the exceptions within pureLayers. No pure package may import them.
 var impure = []string{
 	"fuzz/simtest",
 	"internal/certs",
-	"internal/certtest",
+	"internal/testutil/certtest",
 	"internal/cputime",
-	"internal/depth",
-	"internal/draw",
-	"internal/golden",
+	"internal/testutil/depth",
+	"internal/testutil/draw",
+	"internal/testutil/golden",
 	"internal/goruntime",
-	"internal/overlaytest",
+	"internal/testutil/overlaytest",
 	"internal/seedtest",
 	"internal/seedtest/gotest",
 	"kv/naive",

@@ -27,7 +27,7 @@ func TestFaultGuideQuotesTheSource(t *testing.T) {
 	for _, name := range repositoryFiles(t) {
 		folder, _, _ := strings.Cut(name, "/")
 		isSimulator := path.Ext(name) == ".go" && (folder == "raftsim" || folder == "fuzz")
-		if isSimulator || slices.Contains([]string{"web/src/lab/faults.ts", "wasm/internal/view/network.go"}, name) {
+		if isSimulator || slices.Contains([]string{"web/src/lab/faults.ts", "wasm/internal/lab/view/network.go"}, name) {
 			sources = append(sources, read(t, name))
 		}
 	}

@@ -5,7 +5,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/castaway-kv/castaway/internal/golden"
+	"github.com/castaway-kv/castaway/internal/testutil/golden"
 )
 
 // Each file in testdata is a transcript: commands start with "> " and are followed by their output.

@@ -11,7 +11,7 @@ import (
 	"testing/iotest"
 
 	"github.com/castaway-kv/castaway/internal/blocks"
-	"github.com/castaway-kv/castaway/internal/golden"
+	"github.com/castaway-kv/castaway/internal/testutil/golden"
 	"github.com/castaway-kv/castaway/kv"
 )
 

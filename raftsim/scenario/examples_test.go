@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/castaway-kv/castaway/examples"
-	"github.com/castaway-kv/castaway/internal/depth"
+	"github.com/castaway-kv/castaway/internal/testutil/depth"
 )
 
 func TestExamples(t *testing.T) {

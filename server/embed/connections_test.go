@@ -19,7 +19,7 @@ import (
 	"google.golang.org/grpc/credentials"
 
 	"github.com/castaway-kv/castaway/internal/certs"
-	"github.com/castaway-kv/castaway/internal/certtest"
+	"github.com/castaway-kv/castaway/internal/testutil/certtest"
 )
 
 // createWatch is a request to the JSON gateway for a watch on the key "k".

@@ -10,7 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/castaway-kv/castaway/internal/certtest"
+	"github.com/castaway-kv/castaway/internal/testutil/certtest"
 )
 
 func TestExpiryClosesConnections(t *testing.T) {

@@ -19,7 +19,7 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials"
 
-	"github.com/castaway-kv/castaway/internal/certtest"
+	"github.com/castaway-kv/castaway/internal/testutil/certtest"
 	"github.com/castaway-kv/castaway/server/embed"
 )
 

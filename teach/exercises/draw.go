@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"github.com/castaway-kv/castaway/kv"
-	"github.com/castaway-kv/castaway/kv/move"
 	"github.com/castaway-kv/castaway/teach/internal/interleave"
+	"github.com/castaway-kv/castaway/teach/internal/move"
 )
 
 // draw returns the figure after the schedule's last step.

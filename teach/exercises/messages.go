@@ -6,9 +6,9 @@ import (
 	"strings"
 
 	"github.com/castaway-kv/castaway/kv"
-	"github.com/castaway-kv/castaway/kv/figure"
-	"github.com/castaway-kv/castaway/kv/move"
+	"github.com/castaway-kv/castaway/report/figure"
 	"github.com/castaway-kv/castaway/teach/internal/interleave"
+	"github.com/castaway-kv/castaway/teach/internal/move"
 )
 
 // messagesOf returns the labels of a step's two arrows. Either may be nil.

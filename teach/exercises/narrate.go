@@ -8,9 +8,9 @@ import (
 
 	"github.com/castaway-kv/castaway/internal/english"
 	"github.com/castaway-kv/castaway/kv"
-	"github.com/castaway-kv/castaway/kv/figure"
-	"github.com/castaway-kv/castaway/kv/move"
+	"github.com/castaway-kv/castaway/report/figure"
 	"github.com/castaway-kv/castaway/teach/internal/interleave"
+	"github.com/castaway-kv/castaway/teach/internal/move"
 )
 
 // narrate describes s.steps[i].

@@ -7,8 +7,8 @@ import (
 	"slices"
 
 	"github.com/castaway-kv/castaway/internal/english"
-	"github.com/castaway-kv/castaway/kv/move"
 	"github.com/castaway-kv/castaway/teach/internal/interleave"
+	"github.com/castaway-kv/castaway/teach/internal/move"
 )
 
 // Page returns the task's words and its first figure.

@@ -10,8 +10,8 @@ import (
 
 	"github.com/castaway-kv/castaway/internal/syntax"
 	"github.com/castaway-kv/castaway/kv"
-	"github.com/castaway-kv/castaway/kv/move"
 	"github.com/castaway-kv/castaway/teach/internal/interleave"
+	"github.com/castaway-kv/castaway/teach/internal/move"
 )
 
 //go:embed *.task

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/castaway-kv/castaway/internal/depth"
+	"github.com/castaway-kv/castaway/internal/testutil/depth"
 	. "github.com/castaway-kv/castaway/teach/level"
 	"github.com/castaway-kv/castaway/teach/raftplay"
 )

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/castaway-kv/castaway/internal/depth"
+	"github.com/castaway-kv/castaway/internal/testutil/depth"
 )
 
 // A guess answers one question about a table without applying Raft's rule, and reports whether it was right.

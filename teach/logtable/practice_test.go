@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/castaway-kv/castaway/internal/depth"
+	"github.com/castaway-kv/castaway/internal/testutil/depth"
 )
 
 func mustPractice(t *testing.T, level Level, seed Seed) Position {

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/castaway-kv/castaway/internal/depth"
+	"github.com/castaway-kv/castaway/internal/testutil/depth"
 )
 
 // randomRun returns a legal run and its final table. Unlike the solver's histories, it often overwrites the writer of

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/castaway-kv/castaway/internal/depth"
-	"github.com/castaway-kv/castaway/internal/golden"
+	"github.com/castaway-kv/castaway/internal/testutil/depth"
+	"github.com/castaway-kv/castaway/internal/testutil/golden"
 )
 
 func mustParse(t testing.TB, text string) Table {

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/castaway-kv/castaway/raftsim/display"
+	"github.com/castaway-kv/castaway/report/display"
 )
 
 // Topic is a part of Raft that a picture can show.

@@ -12,7 +12,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/castaway-kv/castaway/internal/golden"
+	"github.com/castaway-kv/castaway/internal/testutil/golden"
 )
 
 var withEtcd35 = flag.Bool("etcd35", false, "build etcd 3.5, and compare the v2 API with it")

@@ -20,7 +20,7 @@ ENGINE := $(SITE_MODULES) $(STORE_MODULES) web/engine/wasm_exec.js web/engine/bu
 SLIM := $(wildcard tools/slim/*.go) internal/goruntime/versions.txt
 
 # The engine has the version that castaway version shows. The other modules have none, so a commit leaves them unchanged.
-VERSION = github.com/castaway-kv/castaway/wasm/internal/session.Engine=$$(go version -m bin/slim | awk '$$1 == "mod" { print $$3 }')
+VERSION = github.com/castaway-kv/castaway/wasm/internal/lab/session.Engine=$$(go version -m bin/slim | awk '$$1 == "mod" { print $$3 }')
 
 engine: $(WEB_DEPENDENCIES) $(ENGINE)
 
@@ -29,7 +29,7 @@ bin/slim: FORCE
 
 link-wasm: bin/slim
 	$(Q)tools/scripts/for-wasm go build -buildvcs=false -ldflags='-s -w' -ldflags="./wasm=-s -w -X '$(VERSION)'" \
-		-o bin/wasm/ ./wasm ./wasm/{tasks,terminal} ./wasm/internal/questionpage/record
+		-o bin/wasm/ ./wasm ./wasm/{tasks,terminal} ./wasm/internal/lab/questionpage/record
 
 $(patsubst %,bin/wasm/%.wasm,castaway tasks terminal record): bin/wasm/%.wasm: link-wasm
 	@linked=bin/wasm/$(*:castaway=wasm); cmp -s $$linked $@ || cp $$linked $@
@@ -103,7 +103,7 @@ bin/file-names: FORCE
 	@cmp -s $@.new $@ || cp $@.new $@
 
 web/dist/index.html: bin/file-names $(WEB_DEPENDENCIES) $(ENGINE) $(DOCS) tools/scripts/notices.mjs \
-		$(shell find web/{*.html,vite.config.ts,tsconfig.json,public,src,build} wasm/npm/src examples teach kv/figure -type f ! -name '*.go') \
+		$(shell find web/{*.html,vite.config.ts,tsconfig.json,public,src,build} wasm/npm/src examples teach report/figure -type f ! -name '*.go') \
 		$(wildcard etcdtest/internal/programs/testdata/front/*)
 	@echo "build web/dist"
 	$(Q)$(WEB) build -- --logLevel warn

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/castaway-kv/castaway/internal/depth"
+	"github.com/castaway-kv/castaway/internal/testutil/depth"
 )
 
 // selection says which tests to run, and which of them must not be skipped or missing.

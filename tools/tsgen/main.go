@@ -29,32 +29,32 @@ type output struct {
 
 // outputs lists the generated files. A type may refer to a type of another package in this list.
 var outputs = []output{
-	{"wasm/internal/protocol", "types", []string{"Command", "Frame", "SearchCommand", "SearchState"}},
-	{"raftsim/display", "display", []string{"Member", "BlockedLink", "OpOutcome"}},
+	{"wasm/internal/lab/protocol", "types", []string{"Command", "Frame", "SearchCommand", "SearchState"}},
+	{"report/display", "display", []string{"Member", "BlockedLink", "OpOutcome"}},
 	{"teach/raftplay", "play", []string{"Turn", "Topic", "LunchKey"}},
 	{"teach/level", "level", []string{"Level", "Query", "View"}},
 	{"teach/internal/raftpage", "raft-page", []string{"Page"}},
 	{"teach/internal/lessonsgen", "checker-page", []string{"CheckerPage"}},
 	{"raftsim/rule", "rule", []string{"Rule"}},
 	{"teach/internal/bugpage", "bug-page", []string{"Page"}},
-	{"wasm/internal/questionpage", "question-page", []string{"Page"}},
-	{"kv/figure", "figure", []string{"Store", "History", "Lanes", "Revisions"}},
+	{"wasm/internal/lab/questionpage", "question-page", []string{"Page"}},
+	{"report/figure", "figure", []string{"Store", "History", "Lanes", "Revisions"}},
 	{"teach/internal/interleave", "answer", []string{"Answer", "Blank", "Mistake"}},
 	{"teach/exercises", "exercise", []string{"Page", "Query", "Response"}},
-	{"wasm/internal/tasks", "task-types", []string{"Command", "Reply"}},
+	{"wasm/internal/learn/tasks", "task-types", []string{"Command", "Reply"}},
 	{"teach/plot", "plot", []string{"Row"}},
-	{"wasm/internal/manyruns", "many-runs", []string{"Command", "Response"}},
+	{"wasm/internal/lab/manyruns", "many-runs", []string{"Command", "Response"}},
 	{"teach/logtable", "logtable", []string{
 		"Cell", "Reason", "Statement", "Fate", "Questions", "Attempt", "Feedback",
 		"MinMembers", "MaxMembers", "MaxTerm", "MaxEntries", "Nobody", "HardestLevel", "BalancedPrefix",
 		"PossibleQuestion", "WinnersQuestion", "SafeQuestion", "Assumptions",
 		"SafeMeaning", "OpenMeaning", "DoomedMeaning",
 	}},
-	{"wasm/internal/tables", "tables", []string{"Command", "Response"}},
-	{"wasm/internal/shell", "shell", []string{"Event"}},
-	{"wasm/internal/board", "board", []string{"Figures"}},
-	{"wasm/internal/terminal", "terminal-types", []string{"Command", "Message"}},
-	{"wasm/internal/etcdhost", "../../../wasm/npm/src/test/protocol", []string{"Command", "Result", "Attempt"}},
+	{"wasm/internal/learn/tables", "tables", []string{"Command", "Response"}},
+	{"wasm/internal/term/shell", "shell", []string{"Event"}},
+	{"wasm/internal/term/board", "board", []string{"Figures"}},
+	{"wasm/internal/term/terminal", "terminal-types", []string{"Command", "Message"}},
+	{"wasm/internal/npm/etcdhost", "../../../wasm/npm/src/test/protocol", []string{"Command", "Result", "Attempt"}},
 }
 
 func main() {

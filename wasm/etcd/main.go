@@ -9,7 +9,7 @@ import (
 	"runtime/debug"
 	"syscall/js"
 
-	"github.com/castaway-kv/castaway/wasm/internal/etcdhost"
+	"github.com/castaway-kv/castaway/wasm/internal/npm/etcdhost"
 )
 
 func main() {

@@ -7,7 +7,7 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/replica"
 	"github.com/castaway-kv/castaway/server/core"
-	"github.com/castaway-kv/castaway/wasm/internal/nodewire"
+	"github.com/castaway-kv/castaway/wasm/internal/npm/nodewire"
 )
 
 // maxKeptBuffer is the largest buffer that is kept for the next reply.

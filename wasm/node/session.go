@@ -9,7 +9,7 @@ import (
 	"github.com/castaway-kv/castaway/kv/auth"
 	"github.com/castaway-kv/castaway/server/core"
 	"github.com/castaway-kv/castaway/server/hostdisk"
-	"github.com/castaway-kv/castaway/wasm/internal/nodewire"
+	"github.com/castaway-kv/castaway/wasm/internal/npm/nodewire"
 )
 
 // lifecycleID is the ID of the two replies that no call asks for: that the node has opened, and that it has stopped.

@@ -9,7 +9,7 @@ import (
 	"github.com/castaway-kv/castaway/kv/codec"
 	"github.com/castaway-kv/castaway/kv/watch"
 	"github.com/castaway-kv/castaway/server/core"
-	"github.com/castaway-kv/castaway/wasm/internal/nodewire"
+	"github.com/castaway-kv/castaway/wasm/internal/npm/nodewire"
 )
 
 // testHost drives a session with a store in memory. The tests of the npm package cover those with files.

@@ -5,7 +5,7 @@ import (
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/watch"
-	"github.com/castaway-kv/castaway/wasm/internal/nodewire"
+	"github.com/castaway-kv/castaway/wasm/internal/npm/nodewire"
 )
 
 // startWatch creates a watcher, which gets the events of all later calls.

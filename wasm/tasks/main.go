@@ -9,7 +9,7 @@ import (
 	"runtime/debug"
 	"syscall/js"
 
-	"github.com/castaway-kv/castaway/wasm/internal/tasks"
+	"github.com/castaway-kv/castaway/wasm/internal/learn/tasks"
 )
 
 func main() {

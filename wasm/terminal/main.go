@@ -12,7 +12,7 @@ package main
 import (
 	"syscall/js"
 
-	"github.com/castaway-kv/castaway/wasm/internal/terminal"
+	"github.com/castaway-kv/castaway/wasm/internal/term/terminal"
 )
 
 // mailbox runs functions in order, outside of the call from JavaScript. That call must not block, and can come from

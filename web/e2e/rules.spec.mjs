@@ -36,7 +36,7 @@ test("a wrong rule is refuted as it is natively, by keyboard", main, async ({ pa
   await audit(page, "the run under the paper's rule");
 
   const lab = page.getByRole("link", { name: "Open in the lab" });
-  const native = castaway("link", join(root, "wasm/internal/search/testdata/up-to-date.scenario"));
+  const native = castaway("link", join(root, "wasm/internal/lab/search/testdata/up-to-date.scenario"));
   const encodedScenario = (link) => /#s=[^&\s]*/.exec(link)[0];
   const open = (link) => castaway("open", "--text", encodedScenario(link));
   expect(open(await lab.getAttribute("href"))).toBe(open(native));

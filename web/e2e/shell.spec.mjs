@@ -280,7 +280,7 @@ test("an engine that crashes or hangs can be started again", async ({ page, p })
 
 for (const url of ["./", "lab.html"]) {
   test(`a panic on ${url} gives a message and a link to the run`, async ({ page, p, other }) => {
-    // The engine's side is TestPanic in wasm/internal/session.
+    // The engine's side is TestPanic in wasm/internal/lab/session.
     await interceptEngine(page, (engine, command) => {
       const frame = engine(command);
       if (!command.includes('"play"')) return frame;

@@ -18,8 +18,8 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/castaway-kv/castaway/etcdtest/faults"
-	"github.com/castaway-kv/castaway/internal/depth"
 	"github.com/castaway-kv/castaway/internal/goruntime"
+	"github.com/castaway-kv/castaway/internal/testutil/depth"
 )
 
 func init() { goruntime.EtcdValCtxCh = nil } // as in etcdtest

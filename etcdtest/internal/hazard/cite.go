@@ -9,7 +9,7 @@ import (
 	"github.com/castaway-kv/castaway/etcdtest/internal/steps"
 	"github.com/castaway-kv/castaway/internal/english"
 	"github.com/castaway-kv/castaway/kv"
-	"github.com/castaway-kv/castaway/kv/figure"
+	"github.com/castaway-kv/castaway/report/figure"
 )
 
 // maxSteps limits the steps of a hazard. No rule cites more than five, which leaves room for a fault.

@@ -12,7 +12,7 @@ import (
 
 	"github.com/castaway-kv/castaway/etcdtest/internal/hazard"
 	"github.com/castaway-kv/castaway/etcdtest/internal/steps"
-	"github.com/castaway-kv/castaway/internal/golden"
+	"github.com/castaway-kv/castaway/internal/testutil/golden"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/watch"
 )

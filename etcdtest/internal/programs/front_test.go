@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/castaway-kv/castaway/internal/golden"
+	"github.com/castaway-kv/castaway/internal/testutil/golden"
 )
 
 var testDuration = regexp.MustCompile(` \(\d+\.\d+s\)`)

@@ -12,7 +12,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/castaway-kv/castaway/kv"
-	"github.com/castaway-kv/castaway/kv/figure"
+	"github.com/castaway-kv/castaway/report/figure"
 )
 
 func (o *Origin) step(row figure.Row) Step {

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/castaway-kv/castaway/kv"
-	"github.com/castaway-kv/castaway/kv/figure"
+	"github.com/castaway-kv/castaway/report/figure"
 )
 
 // lease is what a narrator knows of a lease.

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/castaway-kv/castaway/kv/figure"
+	"github.com/castaway-kv/castaway/report/figure"
 )
 
 // narrator turns facts into steps, one fact at a time, so it keeps working after a Recorder has dropped its record.

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/castaway-kv/castaway/kv/figure"
+	"github.com/castaway-kv/castaway/report/figure"
 )
 
 // reportWith returns a report that has every part of the page, with text in each field that a test can influence.

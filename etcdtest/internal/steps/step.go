@@ -9,8 +9,8 @@ import (
 
 	"github.com/castaway-kv/castaway/internal/english"
 	"github.com/castaway-kv/castaway/internal/text/escape"
-	"github.com/castaway-kv/castaway/kv/figure"
 	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/report/figure"
 )
 
 // Step is a line of a report.

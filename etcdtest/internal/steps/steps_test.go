@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/castaway-kv/castaway/kv"
-	"github.com/castaway-kv/castaway/kv/figure"
+	"github.com/castaway-kv/castaway/report/figure"
 )
 
 func TestFold(t *testing.T) {

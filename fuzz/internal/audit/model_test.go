@@ -6,8 +6,8 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/castaway-kv/castaway/fuzz/internal/audit"
-	"github.com/castaway-kv/castaway/internal/draw"
 	"github.com/castaway-kv/castaway/internal/mix"
+	"github.com/castaway-kv/castaway/internal/testutil/draw"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/kvgen"
 	"github.com/castaway-kv/castaway/kv/machine"

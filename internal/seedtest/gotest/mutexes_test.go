@@ -17,8 +17,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/castaway-kv/castaway/internal/depth"
 	"github.com/castaway-kv/castaway/internal/goruntime"
+	"github.com/castaway-kv/castaway/internal/testutil/depth"
 )
 
 // runRebuilt runs t in a build with durable mutexes. A failed build fails the test: there is no fallback here.

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/castaway-kv/castaway/internal/golden"
+	"github.com/castaway-kv/castaway/internal/testutil/golden"
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
 

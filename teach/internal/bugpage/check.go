@@ -9,8 +9,8 @@ import (
 	"strings"
 
 	"github.com/castaway-kv/castaway/raft"
-	"github.com/castaway-kv/castaway/raftsim/display"
 	"github.com/castaway-kv/castaway/raftsim/trace"
+	"github.com/castaway-kv/castaway/report/display"
 )
 
 // facts returns the state of the members and the clients, as short statements that a script can claim.

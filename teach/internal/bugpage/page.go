@@ -1,8 +1,8 @@
 package bugpage
 
 import (
-	"github.com/castaway-kv/castaway/kv/figure"
-	"github.com/castaway-kv/castaway/raftsim/display"
+	"github.com/castaway-kv/castaway/report/display"
+	"github.com/castaway-kv/castaway/report/figure"
 	"github.com/castaway-kv/castaway/teach/raftplay"
 )
 

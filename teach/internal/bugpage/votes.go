@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"github.com/castaway-kv/castaway/raft"
-	"github.com/castaway-kv/castaway/raftsim/display"
 	"github.com/castaway-kv/castaway/raftsim/trace"
+	"github.com/castaway-kv/castaway/report/display"
 	"github.com/castaway-kv/castaway/teach/raftplay"
 )
 

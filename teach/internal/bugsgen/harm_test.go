@@ -7,12 +7,12 @@ import (
 	"testing"
 
 	"github.com/castaway-kv/castaway/examples"
-	"github.com/castaway-kv/castaway/kv/figure"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/check"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 	"github.com/castaway-kv/castaway/raftsim/unit"
+	"github.com/castaway-kv/castaway/report/figure"
 	"github.com/castaway-kv/castaway/teach/internal/bugpage"
 )
 

@@ -7,10 +7,10 @@ import (
 	"testing"
 
 	"github.com/castaway-kv/castaway/fuzz"
-	"github.com/castaway-kv/castaway/kv/figure"
 	"github.com/castaway-kv/castaway/raftsim/check"
-	"github.com/castaway-kv/castaway/raftsim/display"
 	"github.com/castaway-kv/castaway/raftsim/link"
+	"github.com/castaway-kv/castaway/report/display"
+	"github.com/castaway-kv/castaway/report/figure"
 	"github.com/castaway-kv/castaway/teach/internal/bugpage"
 	"github.com/castaway-kv/castaway/teach/raftplay"
 )

@@ -9,7 +9,7 @@ import (
 
 	"github.com/castaway-kv/castaway/internal/syntax"
 	"github.com/castaway-kv/castaway/kv"
-	"github.com/castaway-kv/castaway/kv/move"
+	"github.com/castaway-kv/castaway/teach/internal/move"
 )
 
 // stepFacts are the names by which a rule refers to a step. SUCCESS and FAILURE describe what the store did, even if

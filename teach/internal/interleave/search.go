@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/castaway-kv/castaway/kv"
-	"github.com/castaway-kv/castaway/kv/move"
+	"github.com/castaway-kv/castaway/teach/internal/move"
 )
 
 // Limits of a search. They count states and bytes, not seconds, so that a verdict is the same everywhere.

@@ -9,8 +9,8 @@ import (
 
 	"github.com/castaway-kv/castaway/internal/syntax"
 	"github.com/castaway-kv/castaway/kv"
-	"github.com/castaway-kv/castaway/kv/move"
 	"github.com/castaway-kv/castaway/raftsim/etcdctl"
+	"github.com/castaway-kv/castaway/teach/internal/move"
 )
 
 // Limits on a task. They bound the cost of one step.

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/castaway-kv/castaway/internal/golden"
+	"github.com/castaway-kv/castaway/internal/testutil/golden"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 	"github.com/castaway-kv/castaway/teach/internal/markdown"
 	"github.com/castaway-kv/castaway/teach/lessons"

@@ -1,5 +1,5 @@
 /**
- * Carries messages to a node, in order. wasm/internal/nodewire defines them. The node is in this thread, or in the
+ * Carries messages to a node, in order. wasm/internal/npm/nodewire defines them. The node is in this thread, or in the
  * worker of some tab.
  */
 export interface Connection {

@@ -1,4 +1,4 @@
-// Decodes replies. wasm/internal/nodewire defines the format, and kv/codec that of responses.
+// Decodes replies. wasm/internal/npm/nodewire defines the format, and kv/codec that of responses.
 import { nextTurn } from "./environment.ts";
 import {
   CompactedError,

@@ -1,4 +1,4 @@
-// Encodes calls. wasm/internal/nodewire defines the format, and kv/codec.go the fields of requests.
+// Encodes calls. wasm/internal/npm/nodewire defines the format, and kv/codec.go the fields of requests.
 import { invalidRequest } from "./decode.ts";
 import { InvalidRequestError } from "./errors.ts";
 import type { NodeOptions } from "./options.ts";

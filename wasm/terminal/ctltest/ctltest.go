@@ -17,8 +17,8 @@ import (
 	"github.com/castaway-kv/castaway/kv/watch"
 	"github.com/castaway-kv/castaway/server"
 	"github.com/castaway-kv/castaway/server/standalone"
-	"github.com/castaway-kv/castaway/wasm/internal/ctl"
-	"github.com/castaway-kv/castaway/wasm/internal/shell"
+	"github.com/castaway-kv/castaway/wasm/internal/term/ctl"
+	"github.com/castaway-kv/castaway/wasm/internal/term/shell"
 )
 
 // Backend returns node as a ctl.Backend. It reports the default quota.

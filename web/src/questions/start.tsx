@@ -6,7 +6,7 @@ import { questions } from "../lab/questions";
 import { currentSubpage, isLabAddress, pageUrl } from "../shared/site";
 import { QuestionPage, relatedQuestions } from "./page";
 
-/** wasm/internal/questionpage writes these files during the build. */
+/** wasm/internal/lab/questionpage writes these files during the build. */
 const recordings = import.meta.glob<Page>("../../engine/questions/*.json", { import: "default" });
 
 export function startQuestions(root: HTMLElement): void {

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
-	"github.com/castaway-kv/castaway/internal/depth"
+	"github.com/castaway-kv/castaway/internal/testutil/depth"
 )
 
 // coarseOp is a read or write of one of two keys, timed by a clock that ticks only a few times in a history.

@@ -5,8 +5,8 @@ import (
 
 	"github.com/castaway-kv/castaway/kv/watch"
 	"github.com/castaway-kv/castaway/raft"
-	"github.com/castaway-kv/castaway/raftsim/display"
 	"github.com/castaway-kv/castaway/raftsim/trace"
+	"github.com/castaway-kv/castaway/report/display"
 )
 
 // object is a JSON object. Its keys are part of the format of castaway run --json, and must not change.

@@ -9,8 +9,8 @@ import (
 
 	"github.com/castaway-kv/castaway/examples"
 	"github.com/castaway-kv/castaway/fuzz/campaign"
-	"github.com/castaway-kv/castaway/internal/depth"
-	"github.com/castaway-kv/castaway/internal/overlaytest"
+	"github.com/castaway-kv/castaway/internal/testutil/depth"
+	"github.com/castaway-kv/castaway/internal/testutil/overlaytest"
 	"github.com/castaway-kv/castaway/linearize/crosscheck"
 )
 

@@ -22,7 +22,7 @@ interface Results {
 }
 
 /**
- * Runs the variants of a scenario with the seeds from 1 on; see wasm/internal/manyruns. Runs are numbered so that the
+ * Runs the variants of a scenario with the seeds from 1 on; see wasm/internal/lab/manyruns. Runs are numbered so that the
  * variants alternate. They are published in that order, because quick runs would otherwise bias the early results.
  */
 export class Experiment {

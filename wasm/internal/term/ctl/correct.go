@@ -1,0 +1,115 @@
+package ctl
+
+import (
+	"cmp"
+	"errors"
+	"regexp"
+	"strconv"
+	"strings"
+
+	"github.com/castaway-kv/castaway/internal/syntax"
+	"github.com/castaway-kv/castaway/wasm/internal/term/shell"
+)
+
+// correction replaces the words of a command that match pattern. replacement is as in [regexp.Regexp.Expand].
+type correction struct{ pattern, replacement, note string }
+
+const (
+	formatsNote  = "set the output format with -w: simple, json, fields, or table"
+	version2Note = "version 3 uses different commands and flags:"
+)
+
+// corrections lists the mistakes that come from tutorials, from kubectl and from version 2. The first match is used.
+var corrections = []correction{
+	{`(?:--output|--format|-o)[= ]?(simple|fields|table)`, "-w $1", formatsNote},
+	{`--json|(?:--output|--format|-o|--write-out|-w)[= ]?[\w-]+`, "-w json", formatsNote},
+	{`--?recursive|--recurse|-[rR]`, "--prefix", "version 3 uses --prefix instead"},
+	{`get (?:--all|-A)`, `get "" --prefix`, "for all keys, use an empty prefix"},
+	{`grant --ttl[= ](\d+)s?`, "grant $1", "the TTL is an argument"},
+	{`--ttl[= ](\d+)s?`, "--lease=$(etcdctl lease grant $1 | awk '{print $$2}')", "version 3 uses leases instead"},
+	{`--revision|--index`, "--rev", ""},
+	{`--values?(?:-only)?`, "--print-value-only", ""},
+	{`--peers|-C`, "--endpoints", version2Note},
+	{`--(ca)-file|--cert-file`, "--${1}cert", version2Note},
+	{`--key-file`, "--key", version2Note},
+	{`--username|-u`, "--user", version2Note},
+	{`--(?:total-|request-)?timeout`, "--command-timeout", ""},
+	{`(--\w+-timeout[= ]\d+)`, "${1}s", "a duration needs a unit"},
+	{`--sort[= ]((?i)key|value|version|create|modify)`, "--sort-by=$1", ""},
+	{`--(?:forever|quorum|sort)(?:=true)?`, "", "version 3 does that without a flag"},
+	{`etcdctl (?:--version|-v)`, "etcdctl version", "version is a command, not a flag"},
+	{`put (\S+) (-[^- ]\S*)(.*)`, "put $1$3 -- $2", "put -- before a value that begins with a dash"},
+	{`set|update`, "put", version2Note},
+	{`rm|delete`, "del", version2Note},
+	{`ls (/\S*)`, "get $1 --prefix --keys-only", version2Note},
+	{`ls|list`, `get "" --prefix --keys-only`, version2Note},
+}
+
+// maxCorrections bounds the mistakes that are corrected in one command.
+const maxCorrections = 8
+
+// suggestCorrection returns a note with a command that etcdctl accepts, in place of the one that has failed with f. If
+// it knows none, it returns no note.
+func (c *call) suggestCorrection(f *exitError) shell.Note {
+	command := "etcdctl " + syntax.ShellJoin(c.Args)
+	note := ""
+	for range maxCorrections {
+		corrected, reason, ok := f.correct(command)
+		if !ok {
+			break
+		}
+		command = corrected
+		note = cmp.Or(note, reason)
+
+		_, err := parseCommandLine(root, strings.Fields(command)[1:])
+		if f, ok = errors.AsType[*exitError](err); !ok {
+			return c.offerLine(cmp.Or(note, "did you mean this?"), command)
+		}
+	}
+	return shell.Note{}
+}
+
+// correct replaces the word of command that was refused. It returns false if it knows no replacement.
+func (f *exitError) correct(command string) (corrected, note string, ok bool) {
+	text := " " + command + " "
+	for _, fix := range corrections {
+		pattern := regexp.MustCompile(" (?:" + fix.pattern + ")(?P<end>[ =])")
+		if match := pattern.FindString(text); f.refused != "" && strings.Contains(match, f.refused) {
+			replacement := pattern.ReplaceAllString(match, strings.TrimRight(" "+fix.replacement, " ")+"${end}")
+			return strings.TrimSpace(strings.Replace(text, match, replacement, 1)), fix.note, true
+		}
+	}
+	return strings.Replace(command, " "+f.refused, " "+f.nearest, 1), "", f.nearest != ""
+}
+
+// decimalLeaseID matches a command substitution that takes the ID of a new lease from JSON.
+var decimalLeaseID = regexp.MustCompile(`\$\([^()]*lease grant[^()]*\.ID['"]?\)`)
+
+const hexadecimalNote = "JSON has lease IDs in decimal, but commands need them in hexadecimal"
+
+// offerLine returns a note that suggests the user's command line, with command in place of this call. If the line
+// spells the call differently, for example with variables, it suggests only command.
+func (c *call) offerLine(text, command string) shell.Note {
+	before, after, found := strings.Cut(c.Line(), syntax.ShellJoin(c.Args))
+	if !found {
+		return shell.Note{Text: text, Suggestion: command}
+	}
+
+	line := before + strings.TrimPrefix(command, "etcdctl ") + after
+	if decimalLeaseID.MatchString(line) && !strings.Contains(line, "printf") {
+		return shell.Note{
+			Text: text + ". " + hexadecimalNote, Suggestion: decimalLeaseID.ReplaceAllString(line, "$$(printf %x $0)"),
+		}
+	}
+	return shell.Note{Text: text, Suggestion: line}
+}
+
+// suggestHexadecimal returns the note for a failed command that names the newest lease in decimal, or else no note.
+func (c *call) suggestHexadecimal() shell.Note {
+	id := c.client.lastLease.Load()
+	before, after, found := strings.Cut(syntax.ShellJoin(c.Args), strconv.FormatInt(id, 10))
+	if id == 0 || !found {
+		return shell.Note{}
+	}
+	return shell.Note{Text: hexadecimalNote, Suggestion: "etcdctl " + before + strconv.FormatInt(id, 16) + after}
+}
