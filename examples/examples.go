@@ -1,8 +1,8 @@
-// Package examples is not a supported API, and may change in any release.
+// Package examples embeds the example scenarios, including one for each bug in the catalogue and for each question of
+// the lab. It exists for Castaway's own command and playground.
+// [github.com/castaway-kv/castaway/raftsim/scenario.Parse] reads their text.
 //
-// It embeds the example scenarios, including one for each bug in the catalogue and for each question of the lab. It
-// exists for Castaway's own command and playground. [github.com/castaway-kv/castaway/raftsim/scenario.Parse] reads
-// their text.
+// This package is not a supported API, and may change in any release.
 package examples
 
 import (

@@ -44,7 +44,6 @@
 // These are built on the simulator:
 //
 //   - check: linearizability and the other guarantees to clients
-//   - timeline: seeking backward and forward, and branching
 //   - workload: ready-made workloads
 //   - scenario: the text format of a run
 //

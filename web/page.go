@@ -1,9 +1,9 @@
 //go:build page
 
-// Package web is not a supported API, and may change in any release.
+// Package web embeds the playground, which Vite builds from this directory. It exists for the castaway command; other
+// programs have no need to import it.
 //
-// It embeds the playground, which Vite builds from this directory. It exists for the castaway command; other programs
-// have no need to import it.
+// This package is not a supported API, and may change in any release.
 package web
 
 import (

@@ -1,6 +1,6 @@
-// Package inject is not a supported API, and may change in any release.
+// Package inject injects a seed's random faults into a simulated cluster that serves real clients.
 //
-// It injects a seed's random faults into a simulated cluster that serves real clients.
+// This package is not a supported API, and may change in any release.
 //
 // Faults at random times and places rarely reach the code that handles them: a program's first write is over before the
 // first fault, a session of 60 seconds outlasts all of them, and a watcher is never away just when the store is

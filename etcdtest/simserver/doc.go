@@ -1,6 +1,6 @@
-// Package simserver is not a supported API, and may change in any release.
+// Package simserver lets real clients use a simulated cluster: a raftsim.World that advances in step with the clock.
 //
-// It lets real clients use a simulated cluster: a raftsim.World that advances in step with the clock.
+// This package is not a supported API, and may change in any release.
 //
 // Each [Member] is a backend.Backend, which server/api can serve with [Member.Authenticator]. Requests become
 // actions in the world's schedule, so [Cluster.WriteScenario] can write a file that repeats the run without the

@@ -1,6 +1,6 @@
-// Package campaign is not a supported API, and may change in any release.
+// Package campaign runs a coverage-guided search for property violations.
 //
-// It runs a coverage-guided search for property violations.
+// This package is not a supported API, and may change in any release.
 //
 // Each [Campaign.Step] executes one run. About four in five are newly generated, and the others are mutations of a
 // case from the corpus. As in AFL, a passing run joins the corpus if it reached new coverage, so that rare behavior

@@ -1,6 +1,6 @@
-// Package experiment is not a supported API, and may change in any release.
+// Package experiment measures runs of a scenario, so that many seeds and variants can be compared.
 //
-// It measures runs of a scenario, so that many seeds and variants can be compared.
+// This package is not a supported API, and may change in any release.
 //
 // [Execute] runs and checks one seed, and returns one number for each [Measure]. The numbers cover the time from the
 // start of a [Period] to the end of the run. [Summarize] gives the percentiles of many runs. The caller decides which

@@ -1,6 +1,6 @@
-// Package generate is not a supported API, and may change in any release.
+// Package generate creates random test cases for package fuzz.
 //
-// It creates random test cases for package fuzz.
+// This package is not a supported API, and may change in any release.
 //
 // Uniformly random faults find few bugs, for two reasons. First, faults mask each other: a cluster that crashes all
 // the time never gets far enough to send a snapshot. [Case] therefore enables only a random subset of a [Profile]'s

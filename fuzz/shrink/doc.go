@@ -1,6 +1,6 @@
-// Package shrink is not a supported API, and may change in any release.
+// Package shrink reduces a failing test case to one that is small enough to understand.
 //
-// It reduces a failing test case to one that is small enough to understand.
+// This package is not a supported API, and may change in any release.
 //
 // A generated failure may have a hundred actions, of which two or three matter. A [Shrinker] repeatedly applies a
 // simplification, reruns the case, and keeps the result if it still violates the same property. Lists of actions,

@@ -120,19 +120,19 @@ func TestUnsupportedPackagesSaySo(t *testing.T) {
 
 		source := read(t, name)
 		if pkg := packageClause.FindStringSubmatch(source)[1]; pkg != "main" {
-			warns[dir] = warns[dir] || strings.Contains(source, "// Package "+pkg+" "+unsupportedWarning+"\n")
+			warns[dir] = warns[dir] || strings.Contains(source, "// "+unsupportedWarning+"\n")
 		}
 	}
 
 	for dir, hasWarning := range warns {
 		if isStable := slices.Contains(stable, dir); hasWarning == isStable {
-			t.Errorf("%s: either list it in docs/README.md, or begin its comment with %q",
-				dir, "Package "+path.Base(dir)+" "+unsupportedWarning)
+			t.Errorf("%s: either list it in docs/README.md, or put %q after its comment's first paragraph",
+				dir, unsupportedWarning)
 		}
 	}
 }
 
-const unsupportedWarning = "is not a supported API, and may change in any release."
+const unsupportedWarning = "This package is not a supported API, and may change in any release."
 
 // exportedDeclarations returns the exported functions, variables, types, methods and fields of p.
 func exportedDeclarations(p *types.Package) (list []types.Object) {

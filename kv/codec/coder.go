@@ -1,7 +1,7 @@
-// Package codec is not a supported API, and may change in any release.
+// Package codec is the binary form of responses and events. The simulator packs its histories with it, and the node in
+// WebAssembly replies in it.
 //
-// It is the binary form of responses and events. The simulator packs its histories with it, and the node in WebAssembly
-// replies in it.
+// This package is not a supported API, and may change in any release.
 //
 // One function describes a type for both directions, so that they can't disagree. It passes the address of each field
 // to a [Coder], which either appends the field or fills it in:

@@ -1,6 +1,6 @@
-// Package kvgen is not a supported API, and may change in any release.
+// Package kvgen generates random requests to the store, for the fuzzer and for property tests.
 //
-// It generates random requests to the store, for the fuzzer and for property tests.
+// This package is not a supported API, and may change in any release.
 package kvgen
 
 import (

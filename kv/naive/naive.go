@@ -1,7 +1,7 @@
-// Package naive is not a supported API, and may change in any release.
+// Package naive is a store that is too simple to be wrong in subtle ways. Tests compare it with the real store (mvcc)
+// and with the checkers' specification, so it shares no code with either, and only tests may import it.
 //
-// It is a store that is too simple to be wrong in subtle ways. Tests compare it with the real store (mvcc) and with the
-// checkers' specification, so it shares no code with either, and only tests may import it.
+// This package is not a supported API, and may change in any release.
 //
 // It keeps a copy of all pairs for each revision. A request runs on another copy, which is discarded after an error.
 package naive

@@ -1,8 +1,8 @@
-// Package queue is not a supported API, and may change in any release.
+// Package queue builds the requests of etcd's recipe for locks and elections, as in clientv3/concurrency. Each client
+// puts a key of its own under a common prefix, attached to a lease, and the key with the lowest create revision wins.
+// The others each wait for the deletion of the key just ahead of theirs, and then look again.
 //
-// It builds the requests of etcd's recipe for locks and elections, as in clientv3/concurrency. Each client puts a key
-// of its own under a common prefix, attached to a lease, and the key with the lowest create revision wins. The others
-// each wait for the deletion of the key just ahead of theirs, and then look again.
+// This package is not a supported API, and may change in any release.
 package queue
 
 import (

@@ -1,7 +1,7 @@
-// Package requesttest is not a supported API, and may change in any release.
+// Package requesttest keeps a new field of a request from getting lost in one of its forms: binary, text, JSON or gRPC.
+// The tests of each form use [Samples], which fails until a sample sets the new field.
 //
-// It keeps a new field of a request from getting lost in one of its forms: binary, text, JSON or gRPC. The tests of
-// each form use [Samples], which fails until a sample sets the new field.
+// This package is not a supported API, and may change in any release.
 package requesttest
 
 import (

@@ -1,7 +1,7 @@
-// Package observed is not a supported API, and may change in any release.
+// Package observed checks etcd's guarantees beyond linearizability for a history file that has no applied log. With a
+// log, package guarantee does a more thorough job.
 //
-// It checks etcd's guarantees beyond linearizability for a history file that has no applied log. With a log, package
-// guarantee does a more thorough job.
+// This package is not a supported API, and may change in any release.
 //
 // A serializable read may be stale, but it must show the store as it was at the revision in its response. That's the
 // same as a linearizable read that was called before everything else, so the linearizability checker can decide it,

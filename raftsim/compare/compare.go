@@ -1,6 +1,6 @@
-// Package compare is not a supported API, and may change in any release.
+// Package compare finds the first event in which two simulated runs differ.
 //
-// It finds the first event in which two simulated runs differ.
+// This package is not a supported API, and may change in any release.
 package compare
 
 import (

@@ -1,7 +1,7 @@
-// Package etcdctl is not a supported API, and may change in any release.
+// Package etcdctl parses client commands in the syntax of etcd's command-line tool, for scenarios, the lab's console
+// and the Terminal page:
 //
-// It parses client commands in the syntax of etcd's command-line tool, for scenarios, the lab's console and the
-// Terminal page:
+// This package is not a supported API, and may change in any release.
 //
 //	put counter 6 --lease=1f
 //	get config/ --prefix --rev=3

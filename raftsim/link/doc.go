@@ -1,8 +1,8 @@
-// Package link is not a supported API, and may change in any release.
+// Package link encodes a run as a short text for a URL. It contains the compressed scenario, the version of the engine
+// that made it, and the hash of the run at a few marks. Another engine can run it again and report the first mark at
+// which the run differs.
 //
-// It encodes a run as a short text for a URL. It contains the compressed scenario, the version of the engine that made
-// it, and the hash of the run at a few marks. Another engine can run it again and report the first mark at which the
-// run differs.
+// This package is not a supported API, and may change in any release.
 //
 //	#s=2.<base64url( deflate( payload ) checksum )>
 //

@@ -1,6 +1,6 @@
-// Package reconfig is not a supported API, and may change in any release.
+// Package reconfig has the conditions under which etcd accepts a client's request to change the members.
 //
-// It has the conditions under which etcd accepts a client's request to change the members.
+// This package is not a supported API, and may change in any release.
 //
 // Raft itself accepts any change, even one after which the running members are no longer a quorum. For example, if S3
 // of three members is down, removing S2 leaves S1 and S3, which can commit nothing, not even a change that undoes the

@@ -1,7 +1,7 @@
-// Package rule is not a supported API, and may change in any release.
+// Package rule lets an expression take the place of one of the rules in Figure 2 of the Raft paper. A student writes
+// such expressions, a scenario contains them as `rule NAME EXPRESSION`, and some known bugs are defined by one:
 //
-// It lets an expression take the place of one of the rules in Figure 2 of the Raft paper. A student writes such
-// expressions, a scenario contains them as `rule NAME EXPRESSION`, and some known bugs are defined by one:
+// This package is not a supported API, and may change in any release.
 //
 //	rule up-to-date candidate.lastIndex >= my.lastIndex
 //

@@ -1,7 +1,7 @@
-// Package state is not a supported API, and may change in any release.
+// Package state has the predicates on a simulated cluster that a scenario's goals are made of, such as "the votes are
+// split". docs/reference/scenario.md lists their keywords.
 //
-// It has the predicates on a simulated cluster that a scenario's goals are made of, such as "the votes are split".
-// docs/reference/scenario.md lists their keywords.
+// This package is not a supported API, and may change in any release.
 package state
 
 import (

@@ -1,7 +1,7 @@
-// Package display is not a supported API, and may change in any release.
+// Package display turns members, requests, responses and log entries into what the site shows of them, so that the lab,
+// the lessons and the bug pages all use the same data and wording.
 //
-// It turns members, requests, responses and log entries into what the site shows of them, so that the lab, the lessons
-// and the bug pages all use the same data and wording.
+// This package is not a supported API, and may change in any release.
 //
 // Keys and values come from users and shared links, and may be huge or not UTF-8. The descriptions are truncated and
 // valid UTF-8, which bounds the size of a frame. A label is never truncated, because half a key or value would be

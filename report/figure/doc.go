@@ -1,7 +1,7 @@
-// Package figure is not a supported API, and may change in any release.
+// Package figure defines the data of the figures that show the store. The components in web/src/shared/figure draw
+// them, and know nothing about where a run came from: a test, the Terminal or the simulator.
 //
-// It defines the data of the figures that show the store. The components in web/src/shared/figure draw them, and know
-// nothing about where a run came from: a test, the Terminal or the simulator.
+// This package is not a supported API, and may change in any release.
 //
 //   - [History] shows the revisions between the clients' requests.
 //   - [Store] shows the keys between two clients of a lock.

@@ -1,7 +1,7 @@
-// Package api is not a supported API, and may change in any release.
+// Package api serves etcd's API for a backend.Backend: gRPC, the JSON gateway, and the HTTP endpoints for health,
+// version and metrics. It translates and checks the form of requests; it knows nothing of Raft.
 //
-// It serves etcd's API for a backend.Backend: gRPC, the JSON gateway, and the HTTP endpoints for health, version and
-// metrics. It translates and checks the form of requests; it knows nothing of Raft.
+// This package is not a supported API, and may change in any release.
 package api
 
 import (

@@ -1,7 +1,7 @@
-// Package authconfig is not a supported API, and may change in any release.
+// Package authconfig builds an authn.Authenticator from etcd's flags, and implements its JSON Web Tokens. It is
+// separate from package authn, so that etcdtest does not depend on a JWT library.
 //
-// It builds an authn.Authenticator from etcd's flags, and implements its JSON Web Tokens. It is separate from package
-// authn, so that etcdtest does not depend on a JWT library.
+// This package is not a supported API, and may change in any release.
 package authconfig
 
 import (

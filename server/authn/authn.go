@@ -1,7 +1,7 @@
-// Package authn is not a supported API, and may change in any release.
+// Package authn authenticates the clients of etcd's API: it hashes and checks passwords, issues and verifies tokens,
+// and reads client certificates. The result is an auth.Caller, which package kv/auth authorizes.
 //
-// It authenticates the clients of etcd's API: it hashes and checks passwords, issues and verifies tokens, and reads
-// client certificates. The result is an auth.Caller, which package kv/auth authorizes.
+// This package is not a supported API, and may change in any release.
 //
 // All of this runs on the goroutine of the client's call. A login only reads the replicated state, so it writes nothing
 // to the log or the disk, and a server that has restarted knows no simple token.

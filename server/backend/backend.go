@@ -1,6 +1,6 @@
-// Package backend is not a supported API, and may change in any release.
+// Package backend lets the gRPC and HTTP handlers serve both a real node and a simulated member.
 //
-// It lets the gRPC and HTTP handlers serve both a real node and a simulated member.
+// This package is not a supported API, and may change in any release.
 package backend
 
 import (

@@ -1,9 +1,9 @@
-// Package core is not a supported API, and may change in any release.
+// Package core holds all the rules of a durable single node, without any I/O. Like a member of a cluster, a [Core]
+// takes inputs and returns effects. It has no locks or timers, and gets the time and random numbers from its [Config],
+// so the same inputs always have the same results. Its hosts only move things: package standalone with goroutines, and
+// the npm package's module with direct calls from JavaScript.
 //
-// It holds all the rules of a durable single node, without any I/O. Like a member of a cluster, a [Core] takes inputs
-// and returns effects. It has no locks or timers, and gets the time and random numbers from its [Config], so the same
-// inputs always have the same results. Its hosts only move things: package standalone with goroutines, and the npm
-// package's module with direct calls from JavaScript.
+// This package is not a supported API, and may change in any release.
 //
 //	Submit ─┬─ a read ──────────────────────────────────────────────┐
 //	        └─ a write ─► waits for space ─► log ─► NextJob         ▼

@@ -1,6 +1,6 @@
-// Package etcddb is not a supported API, and may change in any release.
+// Package etcddb writes and reads snapshots in etcd's format.
 //
-// It writes and reads snapshots in etcd's format.
+// This package is not a supported API, and may change in any release.
 //
 // A snapshot is a bbolt database, followed by its SHA-256 checksum. These buckets matter here:
 //

@@ -1,7 +1,7 @@
-// Package extras is not a supported API, and may change in any release.
+// Package extras adds the features that need large libraries to an api.Config. Package api does not import those
+// libraries itself, because they would be in the go.mod of everybody who uses etcdtest.
 //
-// It adds the features that need large libraries to an api.Config. Package api does not import those libraries itself,
-// because they would be in the go.mod of everybody who uses etcdtest.
+// This package is not a supported API, and may change in any release.
 package extras
 
 import (

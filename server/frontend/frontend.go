@@ -1,7 +1,7 @@
-// Package frontend is not a supported API, and may change in any release.
+// Package frontend declares what Castaway's own front ends, such as gRPC and WebAssembly, share with real and simulated
+// members. It is separate from package backend because the real node imports it.
 //
-// It declares what Castaway's own front ends, such as gRPC and WebAssembly, share with real and simulated members. It
-// is separate from package backend because the real node imports it.
+// This package is not a supported API, and may change in any release.
 package frontend
 
 import (

@@ -1,7 +1,7 @@
-// Package hostdisk is not a supported API, and may change in any release.
+// Package hostdisk is the disk of the npm module. It encodes the operations of package files, and its JavaScript host
+// carries them out (see wasm/npm/src/disk.ts).
 //
-// It is the disk of the npm module. It encodes the operations of package files, and its JavaScript host carries them
-// out (see wasm/npm/src/disk.ts).
+// This package is not a supported API, and may change in any release.
 //
 // A batch is a sequence of operations, each of which has the same fields, in little-endian order:
 //

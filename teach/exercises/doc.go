@@ -1,6 +1,6 @@
-// Package exercises is not a supported API, and may change in any release.
+// Package exercises holds the levels of "Invent compare-and-swap" and the transaction exercises, and plays them.
 //
-// It holds the levels of "Invent compare-and-swap" and the transaction exercises, and plays them.
+// This package is not a supported API, and may change in any release.
 //
 // Each is one task file of package interleave. A level has a dare: the learner first schedules its broken program until
 // a client is harmed, and then repairs it. An exercise begins with the repair. A check searches all schedules of one

@@ -1,7 +1,7 @@
-// Package homework is not a supported API, and may change in any release.
+// Package homework decides which goals of a task a student's run has earned. `castaway grade` and the playground both
+// call [Check], so they agree.
 //
-// It decides which goals of a task a student's run has earned. `castaway grade` and the playground both call [Check],
-// so they agree.
+// This package is not a supported API, and may change in any release.
 //
 // A task is a scenario with goals, and a submission is that scenario with more actions. Reaching a goal is not always
 // enough. Any cluster violates a property if it is given a millisecond to recover, or if all its disks are wiped. So a

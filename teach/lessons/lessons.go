@@ -1,6 +1,6 @@
-// Package lessons is not a supported API, and may change in any release.
+// Package lessons embeds the playground's lessons, and has the helpers with which `castaway grade` checks homework.
 //
-// It embeds the playground's lessons, and has the helpers with which `castaway grade` checks homework.
+// This package is not a supported API, and may change in any release.
 //
 // A Raft lesson is a page of Markdown and a scenario, which the learner attacks with package level, or which package
 // raftplay records. Package exercises has the other track, on compare-and-swap.

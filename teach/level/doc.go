@@ -1,7 +1,7 @@
-// Package level is not a supported API, and may change in any release.
+// Package level lets a learner attack a cluster that lacks one rule of Raft. The lessons' page and `castaway grade`
+// both use it, so one check decides a level.
 //
-// It lets a learner attack a cluster that lacks one rule of Raft. The lessons' page and `castaway grade` both use it,
-// so one check decides a level.
+// This package is not a supported API, and may change in any release.
 //
 // A move names a verb and a member, never a time: "crash S1", "write Ann sushi S1". After a move, the cluster runs
 // until it is at rest, which means that only heartbeats are sent. Time stops earlier when a client gets an OK, with the

@@ -1,8 +1,8 @@
-// Package logtable is not a supported API, and may change in any release.
+// Package logtable answers three questions about a table of Raft logs, such as Figure 7 of the Raft paper: can these
+// logs occur, who can win the next election, and which entries are safe? It serves castaway logs and the playground's
+// page for such tables.
 //
-// It answers three questions about a table of Raft logs, such as Figure 7 of the Raft paper: can these logs occur, who
-// can win the next election, and which entries are safe? It serves castaway logs and the playground's page for such
-// tables.
+// This package is not a supported API, and may change in any release.
 //
 // [Parse] reads a table, and [Solve] answers. Each "can" comes with a plan that has one [Step] for each term, which
 // package enact performs on the simulator. Each "can't" has a reason that names the entries concerned.

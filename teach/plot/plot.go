@@ -1,7 +1,7 @@
-// Package plot is not a supported API, and may change in any release.
+// Package plot converts the results of an experiment to what the playground draws. All texts and percentiles come from
+// package experiment, so they are those of the terminal.
 //
-// It converts the results of an experiment to what the playground draws. All texts and percentiles come from package
-// experiment, so they are those of the terminal.
+// This package is not a supported API, and may change in any release.
 package plot
 
 import (

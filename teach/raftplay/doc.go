@@ -1,7 +1,7 @@
-// Package raftplay is not a supported API, and may change in any release.
+// Package raftplay turns a simulated run into pictures in which a reader can follow each message. The lab, the Raft
+// lessons, the counterexamples of Write Figure 2 and the bug pages about elections all use it.
 //
-// It turns a simulated run into pictures in which a reader can follow each message. The lab, the Raft lessons, the
-// counterexamples of Write Figure 2 and the bug pages about elections all use it.
+// This package is not a supported API, and may change in any release.
 //
 // A [Recorder] divides a run into turns, and each turn into beats. In a beat, some messages travel at the same time,
 // and then the cluster changes. A write has these beats:

@@ -1,6 +1,6 @@
-// Package refute is not a supported API, and may change in any release.
+// Package refute checks a student's expression for a rule of Figure 2, with the paper's rules everywhere else.
 //
-// It checks a student's expression for a rule of Figure 2, with the paper's rules everywhere else.
+// This package is not a supported API, and may change in any release.
 //
 // An expression that agrees with the paper on all small arguments, and some large ones, passes at once. Otherwise
 // [Check] looks for a run that violates a property, and that passes under the paper's rule. It tries, in this order:

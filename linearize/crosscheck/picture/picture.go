@@ -1,7 +1,7 @@
-// Package picture is not a supported API, and may change in any release.
+// Package picture writes porcupine's own visualization of a history. It's separate from package crosscheck so that the
+// WebAssembly engines, which check histories but don't draw them this way, stay small.
 //
-// It writes porcupine's own visualization of a history. It's separate from package crosscheck so that the WebAssembly
-// engines, which check histories but don't draw them this way, stay small.
+// This package is not a supported API, and may change in any release.
 package picture
 
 import (

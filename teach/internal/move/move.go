@@ -1,7 +1,7 @@
-// Package move is not a supported API, and may change in any release.
+// Package move names what can happen between a linearizable store and its clients. The exercises search the sequences
+// of such moves.
 //
-// It names what can happen between a linearizable store and its clients. The exercises search the sequences of such
-// moves.
+// This package is not a supported API, and may change in any release.
 package move
 
 // Kind says what happens to a client.

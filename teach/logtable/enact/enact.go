@@ -1,7 +1,7 @@
-// Package enact is not a supported API, and may change in any release.
+// Package enact performs the plans of package logtable on the simulator, and records them as scenarios. So no "can"
+// rests on the solver alone. It serves castaway logs and the playground.
 //
-// It performs the plans of package logtable on the simulator, and records them as scenarios. So no "can" rests on the
-// solver alone. It serves castaway logs and the playground.
+// This package is not a supported API, and may change in any release.
 //
 // A scenario uses only ordinary actions. Members are killed and restarted to choose who hears a leader, so there are no
 // partitions. The timers are the usual ones, but a follower is never up for long enough that its timer fires.

@@ -1,7 +1,7 @@
-// Package ctltest is not a supported API, and may change in any release.
+// Package ctltest runs the terminal's etcdctl on a native node, for its tests and for the comparison with the real
+// etcdctl in tools/compat.
 //
-// It runs the terminal's etcdctl on a native node, for its tests and for the comparison with the real etcdctl in
-// tools/compat.
+// This package is not a supported API, and may change in any release.
 package ctltest
 
 import (
