@@ -26,6 +26,7 @@ linters:
             - "**/raft/*.go"
             - "**/raftsim/**/*.go"
             - "**/replica/**/*.go"
+            - "**/report/**/*.go"
             - "**/linearize/**/*.go"
             - "!**/kvtest/*.go"
             - "!**/compat/**/*.go"

@@ -191,7 +191,7 @@ func init() {
 		"recovery-that-works": {
 			test: recovers(false), options: options{lossesOfBoth, acceptName}, want: []string{`known +.*put k`},
 		},
-		// The first fault passes by itself, so it doesn't excuse what the second one causes.
+		// The first fault passes by itself, so Accept doesn't cover what the second one causes.
 		"first-of-two-faults": {
 			test: func(t *testing.T, cluster *etcdtest.Cluster) {
 				if client := cluster.Client(); saveName(t, client) != nil && saveAddress(t, client) != nil {

@@ -495,7 +495,7 @@ func (x *client) aimer() *aim.Injector {
 }
 
 func (x *client) noteGrant(lease *pb.LeaseGrantResponse) {
-	x.cluster.imitation.expectRenewal(x, lease.ID, x.firstRenewalTimeout)
+	x.cluster.sideEffects.expectRenewal(x, lease.ID, x.firstRenewalTimeout)
 
 	ttl := kv.TTL(lease.TTL).Duration()
 	switch {

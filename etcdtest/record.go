@@ -158,7 +158,7 @@ func (s *recordedStream) RecvMsg(reply any) error {
 	defer s.mu.Unlock()
 	if err != nil {
 		if _, isRenewal := reply.(*pb.LeaseKeepAliveResponse); isRenewal && errors.Is(err, rpctypes.ErrGRPCNoLeader) {
-			s.client.cluster.imitation.noteLostSession() // clientv3 ends those that require a leader
+			s.client.cluster.sideEffects.noteLostSession() // clientv3 ends those that require a leader
 		}
 		s.recordEnd(err)
 		return err
@@ -170,7 +170,7 @@ func (s *recordedStream) RecvMsg(reply any) error {
 		s.renewals[r.ID].End(recordedResponse(r), nil)
 		delete(s.renewals, r.ID)
 		s.client.awaitsRenewal.Store(len(s.renewals) > 0)
-		s.client.cluster.imitation.expectRenewal(s.client, r.ID, kv.TTL(r.TTL).Duration())
+		s.client.cluster.sideEffects.expectRenewal(s.client, r.ID, kv.TTL(r.TTL).Duration())
 		if aimer != nil {
 			aimer.Renewed(s.client.name, kv.LeaseID(r.ID), kv.TTL(r.TTL).Duration())
 		}

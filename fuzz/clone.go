@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 
+	"github.com/castaway-kv/castaway/internal/property"
 	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raftsim"
@@ -13,7 +14,7 @@ import (
 
 // ClonesAreIndependent is the property that a clone and its original continue identically, and that nothing which
 // happens to one of them affects the other.
-const ClonesAreIndependent = "ClonesAreIndependent"
+const ClonesAreIndependent = property.ClonesAreIndependent
 
 const (
 	// meanCloneInterval is the average number of steps between two clones. It is short, because much of a member's

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/castaway-kv/castaway/internal/property"
 	"github.com/castaway-kv/castaway/fuzz/internal/audit"
 	"github.com/castaway-kv/castaway/fuzz/internal/permission"
 	"github.com/castaway-kv/castaway/linearize"
@@ -26,12 +27,12 @@ const (
 	Linearizability = check.Linearizability
 	// Stability requires that healthy leaders are not deposed repeatedly. The Raft paper does not guarantee this, so
 	// it is checked only if the injected bug is known to violate it.
-	Stability = "Stability"
+	Stability = property.Stability
 	// NoPanic requires that the simulated code, the simulator and the checkers never panic, even after a fault
 	// outside the fault model.
-	NoPanic = "NoPanic"
+	NoPanic = property.NoPanic
 	// Progress requires that no simulated second takes more than raftsim.Config.MaxSteps steps.
-	Progress = "Progress"
+	Progress = property.Progress
 )
 
 // Outcome is the result of simulating and checking a Case: the violated property, if any, and statistics.

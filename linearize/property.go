@@ -3,6 +3,7 @@ package linearize
 import (
 	"fmt"
 
+	"github.com/castaway-kv/castaway/internal/property"
 	"github.com/castaway-kv/castaway/kv"
 )
 
@@ -10,12 +11,12 @@ import (
 type PropertyName string
 
 // PropertyLinearizability is the name under which the result of a linearizability check is reported.
-const PropertyLinearizability PropertyName = "Linearizability"
+const PropertyLinearizability PropertyName = property.Linearizability
 
 // Describe returns the name as it appears in a sentence. Since "Honesty" means nothing to a newcomer, its definition
 // is used instead.
 func (n PropertyName) Describe() string {
-	if n == "Honesty" { // guarantee.Honesty, which can't be imported here
+	if n == property.Honesty {
 		return "“a refused request has no effect”"
 	}
 	return string(n)

@@ -3,6 +3,8 @@ package raft
 import (
 	"cmp"
 	"fmt"
+
+	"github.com/castaway-kv/castaway/internal/property"
 )
 
 // Violation describes a violated invariant of one Raft node. Its cause is a real bug, or one injected through Rules.
@@ -65,30 +67,30 @@ func (n *Node) checkInvariants() *Violation {
 
 	switch {
 	case n.term < before.term:
-		return newViolation(1, "MonotonicTerm", "term %d after %d", n.term, before.term)
+		return newViolation(1, property.MonotonicTerm, "term %d after %d", n.term, before.term)
 	case n.delivered > n.commit || n.commit > last.Index || n.commit < before.commit:
-		return newViolation(2, "CommitInLog", "delivered %d, commit %d after %d, last %d",
+		return newViolation(2, property.CommitInLog, "delivered %d, commit %d after %d, last %d",
 			n.delivered, n.commit, before.commit, last.Index)
 	case sameTerm && before.vote != 0 && n.vote != before.vote:
-		return newViolation(3, "OneVote", "voted for %d, then for %d in term %d", before.vote, n.vote, n.term)
+		return newViolation(3, property.OneVote, "voted for %d, then for %d in term %d", before.vote, n.vote, n.term)
 	case n.log.durable > last.Index:
-		return newViolation(4, "DurableInLog", "durable %d, last %d", n.log.durable, last.Index)
+		return newViolation(4, property.DurableInLog, "durable %d, last %d", n.log.durable, last.Index)
 	case stillLeads && !n.hasOrCompacted(before.last):
-		return newViolation(6, "LeaderAppendOnly", "%v is gone from the leader's log", before.last)
+		return newViolation(6, property.LeaderAppendOnly, "%v is gone from the leader's log", before.last)
 	case lacksOwnVote || last.Term > n.term:
-		return newViolation(7, "RoleFitsVote", "%v in term %d with vote for %d and last %v",
+		return newViolation(7, property.RoleFitsVote, "%v in term %d with vote for %d and last %v",
 			n.role, n.term, n.vote, last)
 	case n.committedConflict != 0:
-		return newViolation(8, "CommittedIsKept", "asked to replace entry %d, though %d is committed",
+		return newViolation(8, property.CommittedIsKept, "asked to replace entry %d, though %d is committed",
 			n.committedConflict, n.commit)
 	case n.log.base.Index > n.snapshot.Last.Index || n.snapshot.Last.Index > n.delivered:
-		return newViolation(11, "CompactedIsApplied", "base %d, snapshot %d, delivered %d",
+		return newViolation(11, property.CompactedIsApplied, "base %d, snapshot %d, delivered %d",
 			n.log.base.Index, n.snapshot.Last.Index, n.delivered)
 	case n.incoming.offset > n.incoming.snapshot.Size:
-		return newViolation(12, "PieceInSnapshot", "received %d of %d bytes",
+		return newViolation(12, property.PieceInSnapshot, "received %d of %d bytes",
 			n.incoming.offset, n.incoming.snapshot.Size)
 	case n.role >= Candidate && n.hasLostEntries():
-		return newViolation(14, "LostNeverLeads", "%v, but its log up to %v was lost", n.role, n.lost)
+		return newViolation(14, property.LostNeverLeads, "%v, but its log up to %v was lost", n.role, n.lost)
 	}
 
 	return cmp.Or(n.checkConfigurations(), n.checkFollowers(), n.checkSends())
@@ -106,7 +108,7 @@ func (n *Node) checkConfigurations() *Violation {
 		i := n.configurations[k].index
 		outOfOrder := k > 0 && i <= n.configurations[k-1].index
 		if i > last || outOfOrder {
-			return newViolation(10, "ConfigurationsInOrder", "configuration %d is at index %d, last %d", k, i, last)
+			return newViolation(10, property.ConfigurationsInOrder, "configuration %d is at index %d, last %d", k, i, last)
 		}
 	}
 	return nil
@@ -120,20 +122,20 @@ func (n *Node) checkFollowers() *Violation {
 		hasBytesWithoutMessages := len(p.inflight) == 0 && p.inflightBytes != 0
 		switch {
 		case p.match >= p.next || p.match > last:
-			return newViolation(5, "ProgressInLog", "member %d: match %d, next %d, last %d",
+			return newViolation(5, property.ProgressInLog, "member %d: match %d, next %d, last %d",
 				p.id, p.match, p.next, last)
 		case p.offset > p.pendingSnapshot.Size:
-			return newViolation(12, "PieceInSnapshot", "sent %d of %d bytes to member %d",
+			return newViolation(12, property.PieceInSnapshot, "sent %d of %d bytes to member %d",
 				p.offset, p.pendingSnapshot.Size, p.id)
 		case p.inflightBytes < 0 || hasBytesWithoutMessages:
-			return newViolation(13, "BytesCounted", "%d bytes in %d messages to %d",
+			return newViolation(13, property.BytesCounted, "%d bytes in %d messages to %d",
 				p.inflightBytes, len(p.inflight), p.id)
 		}
 	}
 
 	hasBytesWithoutEntries := n.lead.uncommitted > 0 && n.commit == last
 	if n.lead.uncommitted < 0 || hasBytesWithoutEntries {
-		return newViolation(13, "BytesCounted", "%d bytes are uncommitted, commit %d, last %d",
+		return newViolation(13, property.BytesCounted, "%d bytes are uncommitted, commit %d, last %d",
 			n.lead.uncommitted, n.commit, last)
 	}
 	return nil
@@ -148,7 +150,7 @@ func (n *Node) checkSends() *Violation {
 	for i := range n.out.Sends {
 		s := &n.out.Sends[i]
 		if s.After < n.termWrite && s.Message.MessageTerm() >= n.term && !isPreVoteForNextTerm(s.Message) {
-			return newViolation(9, "PromisesWait", "%T waits for write %d, its term for %d",
+			return newViolation(9, property.PromisesWait, "%T waits for write %d, its term for %d",
 				s.Message, s.After, n.termWrite)
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/castaway-kv/castaway/internal/property"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim/action"
@@ -44,7 +45,7 @@ func (w *World) violate(property string, members []raft.ID, format string, args 
 func (w *World) checkDurable(h *host) {
 	n := h.replica.Node()
 	if durable := n.Durable(); durable > h.syncedIndex && durable > n.Snapshot().Last.Index {
-		w.violate("DurableInLog", []raft.ID{h.id}, "%s counts index %d as saved, but has synced only up to index %d",
+		w.violate(property.DurableInLog, []raft.ID{h.id}, "%s counts index %d as saved, but has synced only up to index %d",
 			raft.Name(h.id), durable, h.syncedIndex)
 	}
 }
@@ -119,7 +120,7 @@ func (w *World) checkResponse(a attempt, err error) {
 	if lacksLeader || isOverdue || errors.Is(err, replica.ErrTransferring) {
 		member := c.pending[i].member
 		op := w.record.Op(a.opIndex())
-		w.violate("Responsiveness", []raft.ID{member},
+		w.violate(property.Responsiveness, []raft.ID{member},
 			"there was no fault, and %s still leads, but %s refuses client %s's request: %v",
 			raft.Name(w.Leader()), raft.Name(member), op.Name, err)
 	}
@@ -163,7 +164,7 @@ func (w *World) checkResponses() {
 	c.roundIndex = w.host(w.Leader()).replica.Node().Last().Index
 
 	if p := c.pending[0]; c.round >= p.round+maxResponseRounds {
-		w.violate("Responsiveness", []raft.ID{p.member}, "there was no fault, but %s", w.formatPending(p))
+		w.violate(property.Responsiveness, []raft.ID{p.member}, "there was no fault, but %s", w.formatPending(p))
 	}
 }
 

@@ -318,7 +318,7 @@ func (w *World) isAwaiting(client int, a attempt) bool {
 // sendReply sends member's reply r to the client, the simulated operator or the probe that r.Ticket identifies.
 func (w *World) sendReply(member raft.ID, r replica.Reply) {
 	if r.Ticket >= probeTicket {
-		w.handleProbeReply(w.host(member), r)
+		w.settle.handleProbeReply(w, w.host(member), r)
 		return
 	}
 	if r.Ticket >= operatorTicket {
@@ -421,7 +421,7 @@ func (w *World) endAttempt(opIndex int, op record.Op, endEvent trace.Event) {
 	c.arrived = false
 	w.chooseEndpoint(c, op)
 	if op.Outcome == linearize.Unknown || (op.Err != nil && isTransient(op.Err)) {
-		w.repeatProbe(op.Member)
+		w.settle.repeatProbe(w, op.Member)
 	}
 	if w.mayRetry(op) {
 		w.retryLater(opIndex, op)

@@ -3,6 +3,7 @@ package raftsim
 import (
 	"slices"
 
+	"github.com/castaway-kv/castaway/internal/property"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/watch"
 	"github.com/castaway-kv/castaway/linearize"
@@ -49,7 +50,7 @@ func (w *World) noteDivergence(id raft.ID, r kv.Request) {
 		if c.member == id && comparesValue(r, c.key) {
 			c.hasDiverged = true
 			w.addCorruption(c)
-			w.addExcuse(c.Fault, brokenByDivergence)
+			w.addExcuse(c.Fault, property.Divergence)
 		}
 	}
 }

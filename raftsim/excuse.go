@@ -3,6 +3,7 @@ package raftsim
 import (
 	"slices"
 
+	"github.com/castaway-kv/castaway/internal/property"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
@@ -18,35 +19,6 @@ type Excuse struct {
 	Breaks []string
 }
 
-// The values of Excuse.Breaks.
-var (
-	// brokenByStaleLeader is for a wrong clock under lease reads, which lets a deposed leader keep answering reads.
-	brokenByStaleLeader = []string{"Linearizability", "ExplicitRevisions", "LeaseIsKept"}
-
-	// brokenByWrongData is for a member that serves data which the log doesn't explain.
-	brokenByWrongData = []string{
-		"Linearizability", "AppliedLog", "SerializableReads", "ExplicitRevisions", "WatchIsComplete", "Durability",
-		"Honesty", "LockOwnership", "Fencing", "BankKeepsMoney",
-	}
-
-	// brokenByDivergence is for a member whose store has taken another course. If it's the first to apply an entry, the
-	// record of the applied log is wrong.
-	brokenByDivergence = []string{"AppliedLog", "Honesty"}
-
-	// brokenByNewCluster is for a disaster recovery after which clients can see two different pasts. The simulator
-	// checks only the new cluster, whose Raft has no excuse.
-	brokenByNewCluster = slices.Concat(brokenByWrongData, []string{"LeaseIsKept"})
-
-	// brokenByAmnesia is for a member that has forgotten a vote or an entry. It breaks what members rely on each other
-	// for, but not the rules that each member follows by itself.
-	brokenByAmnesia = slices.Concat(brokenByNewCluster, []string{
-		"ElectionSafety", "LogMatching", "LeaderCompleteness", "StateMachineSafety", "LeaderAppendOnly",
-		"CommittedLogAppendOnly", "CommittedIsDurable", "ToleranceIsKept", "MonotonicTerm", "Liveness",
-		"StateIsPossible", "CommitInLog", "CommittedIsKept", "ProgressInLog",
-		"RequestsAreHandled", // the member reuses request numbers, which the leader takes for duplicates
-	})
-)
-
 // Excuses returns the faults so far that Raft isn't designed to survive, with corrupted values last. It omits a fault
 // that can't break anything new.
 func (w *World) Excuses() []Excuse {
@@ -57,15 +29,15 @@ func (w *World) Excuses() []Excuse {
 	return excuses
 }
 
-// ExcuseFor returns a fault that can explain a violation of the property, or nil if there is none. logicalTime
+// ExcuseFor returns a fault that can explain a violation of the named property, or nil if there is none. logicalTime
 // identifies the first client event that could have revealed the violation, and only earlier faults count. A corrupted
 // value counts once it has had an effect.
-func (w *World) ExcuseFor(property string, logicalTime int64) *Excuse {
-	e := w.blanketExcuse(property, logicalTime)
-	if e != nil || len(w.corruptions) == 0 || !slices.Contains(w.corruptions[0].Breaks, property) {
+func (w *World) ExcuseFor(name string, logicalTime int64) *Excuse {
+	e := w.blanketExcuse(name, logicalTime)
+	if e != nil || len(w.corruptions) == 0 || !slices.Contains(w.corruptions[0].Breaks, name) {
 		return e
 	}
-	if property == "Liveness" {
+	if name == property.Liveness {
 		if w.settle.onlyStatesDiffer {
 			return w.corruptions[0].Excuse
 		}
@@ -75,7 +47,7 @@ func (w *World) ExcuseFor(property string, logicalTime int64) *Excuse {
 	// The invariant of a workload depends only on what its own clients see.
 	declares := func(c Client) bool {
 		x, ok := c.Workload.(CheckedWorkload)
-		return ok && string(x.Invariant().Name) == property
+		return ok && string(x.Invariant().Name) == name
 	}
 	isDeclared := slices.ContainsFunc(w.config.Clients, declares)
 	return w.seenCorruption(logicalTime, func(client int) bool {
@@ -84,9 +56,9 @@ func (w *World) ExcuseFor(property string, logicalTime int64) *Excuse {
 }
 
 // blanketExcuse returns the first fault before logicalTime that can explain any violation of the property, or nil.
-func (w *World) blanketExcuse(property string, logicalTime int64) *Excuse {
+func (w *World) blanketExcuse(name string, logicalTime int64) *Excuse {
 	for _, e := range w.excuses {
-		if e.LogicalTime < logicalTime && slices.Contains(e.Breaks, property) {
+		if e.LogicalTime < logicalTime && slices.Contains(e.Breaks, name) {
 			return &e
 		}
 	}
@@ -94,9 +66,10 @@ func (w *World) blanketExcuse(property string, logicalTime int64) *Excuse {
 }
 
 // addExcuse records a fault that has just happened.
-func (w *World) addExcuse(fault string, breaks []string) {
+func (w *World) addExcuse(fault string, kind property.Fault) {
+	breaks := kind.Breaks()
 	now := w.record.LogicalTime()
-	if slices.ContainsFunc(breaks, func(property string) bool { return w.blanketExcuse(property, now+1) == nil }) {
+	if slices.ContainsFunc(breaks, func(name string) bool { return w.blanketExcuse(name, now+1) == nil }) {
 		// Clip forces a copy, because clones of the world share the slice.
 		w.excuses = append(slices.Clip(w.excuses), Excuse{fault, w.now, now, breaks})
 	}

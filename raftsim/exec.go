@@ -21,7 +21,7 @@ func (w *World) runAction(a action.Action, statement, parts int) {
 	}
 
 	w.discardQueuedData()
-	w.restartSettleCheck(a)
+	w.settle.restartAfter(w, a)
 }
 
 // traceAction records in the run's trace that action a was executed.

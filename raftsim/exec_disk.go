@@ -1,8 +1,8 @@
 package raftsim
 
 import (
-	"slices"
 
+	"github.com/castaway-kv/castaway/internal/property"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/disk"
@@ -130,12 +130,12 @@ func (w *World) execCorruptValue(a action.CorruptValue) (skipReason trace.Cause)
 		w.emit(trace.Event{Kind: trace.ActionDone, Member: h.id, Action: a})
 
 		// The stores never agree again, so the cluster can only settle by comparing them and raising the alarm.
-		breaks := brokenByWrongData
+		breaks := property.WrongData.Breaks()
 		if comparesStores := w.config.CorruptCheckTime != 0 && w.config.Options.Forward; !comparesStores {
-			breaks = slices.Concat(breaks, []string{"Liveness"})
+			breaks = append(breaks, property.Liveness)
 		}
 		const fault = "a value in its store was corrupted"
-		w.allowBeyondModel(h, fault, nil) // it excuses only its own effects
+		w.allowBeyondModel(h, fault, 0) // it excuses only its own effects
 		excuse := &Excuse{raft.Name(h.id) + ": " + fault, w.now, w.record.LogicalTime(), breaks}
 		w.addCorruption(corruption{Excuse: excuse, member: h.id, key: a.Key})
 		w.safety.SetStoresMayDiffer(true)

@@ -3,6 +3,8 @@ package raftsim
 import (
 	"slices"
 
+	"github.com/castaway-kv/castaway/raftsim/internal/timing"
+	"github.com/castaway-kv/castaway/internal/property"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/trace"
@@ -169,7 +171,7 @@ func (w *World) setClock(h *host, rate int64, delta unit.Time) (skipReason trace
 	// Drift bounds the difference between two clocks, so each may deviate by half of it.
 	drifts := delta != 0 || 2*rate > w.config.Clocks.Drift || -2*rate > w.config.Clocks.Drift
 	if drifts && w.config.Options.LeaseRead &&
-		!w.allowBeyondModel(h, "its clock error exceeds what lease reads allow", brokenByStaleLeader) {
+		!w.allowBeyondModel(h, "its clock error exceeds what lease reads allow", property.StaleLeader) {
 		return trace.CauseBeyondModel
 	}
 
@@ -179,7 +181,7 @@ func (w *World) setClock(h *host, rate int64, delta unit.Time) (skipReason trace
 		w.traceAction(action.ClockRate{Member: action.Target(h.id), Rate: rate})
 	}
 
-	if delta != 0 || max(rate, -rate) > maxHarmlessRate {
+	if delta != 0 || max(rate, -rate) > timing.MaxHarmlessRate {
 		h.hasClockFault = true
 	}
 	h.clock.Jump(w.now, delta)

@@ -3,6 +3,7 @@ package raftsim
 import (
 	"errors"
 
+	"github.com/castaway-kv/castaway/internal/property"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/replica"
@@ -26,7 +27,7 @@ func (w *World) openReplica(h *host) (*replica.Replica, replica.OpenReport, erro
 	case w.safety.ToleratesLoss(h.id, r.Node(), w.configsInUse()):
 		term, index := w.safety.AcceptLoss(h.id, r.Node())
 		w.emit(trace.Event{Kind: trace.DataLossUndetected, Member: h.id, Term: term, Index: index})
-	case w.allowBeyondModel(h, "it lost acknowledged state without detecting it", brokenByAmnesia):
+	case w.allowBeyondModel(h, "it lost acknowledged state without detecting it", property.Amnesia):
 		w.safety.ResetAcked(h.id)
 	default:
 		h.storage.UndoLoss() // this can't bring back what an injected bug or an operator has discarded
@@ -74,11 +75,11 @@ func isFatal(err error) bool {
 
 // allowBeyondModel reports whether Config.BeyondModel permits a fault of member h that is outside the fault model. If
 // so, the fault becomes an excuse for later violations of the properties that it breaks.
-func (w *World) allowBeyondModel(h *host, description string, breaks []string) bool {
+func (w *World) allowBeyondModel(h *host, description string, kind property.Fault) bool {
 	if !w.config.BeyondModel {
 		return false
 	}
-	w.addExcuse(raft.Name(h.id)+": "+description, breaks)
+	w.addExcuse(raft.Name(h.id)+": "+description, kind)
 	w.emit(trace.Event{Kind: trace.BeyondModel, Member: h.id})
 	return true
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/castaway-kv/castaway/internal/property"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/lease"
 	"github.com/castaway-kv/castaway/kv/machine"
@@ -269,7 +270,7 @@ func (w *World) failStart(h *host, err error) {
 	}
 	w.emit(trace.Event{Kind: trace.StartFailed, Member: h.id, Err: err})
 	if errors.Is(err, storage.ErrWrongRecovery) {
-		w.violate("SyncedIsKept", []raft.ID{h.id}, "%s restarts, and %v", raft.Name(h.id), err)
+		w.violate(property.SyncedIsKept, []raft.ID{h.id}, "%s restarts, and %v", raft.Name(h.id), err)
 	}
 }
 

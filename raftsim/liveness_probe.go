@@ -11,7 +11,7 @@ import (
 	"github.com/castaway-kv/castaway/replica"
 )
 
-// probe tracks the write and the read that the check sends to one member in one tenure, like a client next to it. They
+// probe tracks the write and the read that the check sends to one member in one leadership, like a client next to it. They
 // are not part of the history.
 type probe struct {
 	hasWritten, hasRead bool
@@ -33,8 +33,8 @@ const probeTimeouts = 3
 
 // repeatProbe probes member id again, because a client's request has failed or hangs there. That alone proves nothing:
 // the client's timeout may be too short, or an election may have lost the request.
-func (w *World) repeatProbe(id raft.ID) {
-	if p := &w.host(id).probe; w.settle.isRunning && p.isComplete() {
+func (s *settleCheck) repeatProbe(w *World, id raft.ID) {
+	if p := &w.host(id).probe; s.isRunning && p.isComplete() {
 		lateAt := w.now + probeTimeouts*w.config.Timing.Election.Max
 		*p = probe{earlierProbes: w.probesSent, retryAt: p.retryAt, lateAt: lateAt}
 	}
@@ -45,35 +45,35 @@ func (w *World) repeatProbe(id raft.ID) {
 const probeTicket = operatorTicket | 1<<62
 
 // sendProbes sends the probes that are due, and returns the time of the next poll.
-func (w *World) sendProbes() unit.Time {
-	t := &w.settle.tenure
+func (s *settleCheck) sendProbes(w *World) unit.Time {
+	l := &s.leadership
 	interval := settlePollInterval
-	if t.leader == 0 {
+	if l.leader == 0 {
 		return w.now + interval
 	}
 
-	for _, id := range t.connected {
+	for _, id := range l.connected {
 		switch {
-		case id == t.leader:
-		case t.isReplicated() && w.needsSnapshot(id) && !w.hasLoad():
+		case id == l.leader:
+		case l.isReplicated() && s.needsSnapshot(w, id) && !hasLoad(w):
 			// The member can't complete a write yet, and each attempt would lengthen the log. Beyond
 			// RaftLimits.MaxKeepEntries, that restarts the transfer. Under load the log grows anyway, and a healthy
 			// member may always lack an entry that the leader has just sent and compacted.
-		case t.isReplicated():
-			w.probeIfDue(w.host(id))
-		case w.lags(id) && w.network.Settings(t.leader, id).Bandwidth > 0:
+		case l.isReplicated():
+			s.probeIfDue(w, w.host(id))
+		case s.lags(w, id) && w.network.Settings(l.leader, id).Bandwidth > 0:
 			interval = min(settlePollInterval, w.config.Timing.Heartbeat) / 4
 		}
 	}
 	if interval < settlePollInterval { // reads must not keep a member from catching up
-		w.sendProbe(w.host(t.leader), kv.Get("probe"))
+		sendProbe(w, w.host(l.leader), kv.Get("probe"))
 	}
-	w.probeIfDue(w.host(t.leader))
+	s.probeIfDue(w, w.host(l.leader))
 	return w.now + interval
 }
 
 // probeIfDue sends member h the write and the read that it has not completed, unless they are still in flight.
-func (w *World) probeIfDue(h *host) {
+func (s *settleCheck) probeIfDue(w *World, h *host) {
 	p := &h.probe
 	if w.now < p.retryAt || p.isComplete() {
 		return
@@ -85,17 +85,17 @@ func (w *World) probeIfDue(h *host) {
 		return
 	}
 
-	p.retryAt = w.now + min(w.config.Timing.Election.Max, w.settle.within/4)
+	p.retryAt = w.now + min(w.config.Timing.Election.Max, s.within/4)
 	if !p.hasWritten {
 		// This goes through the log like any write, but changes nothing, because lease 0 never exists.
-		w.sendProbe(h, kv.LeaseRevokeRequest{})
+		sendProbe(w, h, kv.LeaseRevokeRequest{})
 	}
 	if !p.hasRead {
-		w.sendProbe(h, kv.Get("probe"))
+		sendProbe(w, h, kv.Get("probe"))
 	}
 }
 
-func (w *World) sendProbe(h *host, request kv.Request) {
+func sendProbe(w *World, h *host, request kv.Request) {
 	if h.isResponsive() {
 		w.probesSent++
 		ticket := probeTicket | w.probesSent<<1 | bit(replica.IsRead(request))
@@ -104,31 +104,31 @@ func (w *World) sendProbe(h *host, request kv.Request) {
 }
 
 // handleProbeReply records the reply r of member h to a probe.
-func (w *World) handleProbeReply(h *host, r replica.Reply) {
-	t := &w.settle.tenure
+func (s *settleCheck) handleProbeReply(w *World, h *host, r replica.Reply) {
+	l := &s.leadership
 	p := &h.probe
-	if t.leader == 0 || (r.Ticket&^probeTicket)>>1 <= p.earlierProbes {
+	if l.leader == 0 || (r.Ticket&^probeTicket)>>1 <= p.earlierProbes {
 		return
 	}
 
 	// A follower need not forward requests (§8), and a learner serves none.
 	redirect, _ := errors.AsType[*replica.NotLeaderError](r.Err)
-	declines := (redirect != nil && redirect.Leader == t.leader) || errors.Is(r.Err, kv.ErrNotSupportedForLearner)
-	mayDecline := declines && h.id != t.leader
+	declines := (redirect != nil && redirect.Leader == l.leader) || errors.Is(r.Err, kv.ErrNotSupportedForLearner)
+	mayDecline := declines && h.id != l.leader
 
 	switch isRead := r.Ticket&1 == 1; {
 	case isRead && (mayDecline || !isTransient(r.Err)):
 		p.hasRead = true // even if the store then denies access
 	case !isRead && (mayDecline || r.Index > 0):
 		p.hasWritten = true
-		t.written = cmp.Or(t.written, r.Index)
+		l.written = cmp.Or(l.written, r.Index)
 	default:
 		p.refusal = r.Err
 	}
 }
 
 // describeProbe says which kind of request member id has not completed in time, or returns "".
-func (w *World) describeProbe(id raft.ID) string {
+func describeProbe(w *World, id raft.ID) string {
 	p := &w.host(id).probe
 	kind := "write"
 	switch {

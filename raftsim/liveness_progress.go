@@ -5,13 +5,13 @@ import (
 	"slices"
 
 	"github.com/castaway-kv/castaway/raft"
-	"github.com/castaway-kv/castaway/raftsim/internal/network"
 	"github.com/castaway-kv/castaway/raftsim/internal/safety"
+	"github.com/castaway-kv/castaway/raftsim/internal/timing"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// tenure is what the check of Liveness has observed under one leader, in one term and configuration.
-type tenure struct {
+// leadership is what the check of Liveness has observed under one leader, in one term and configuration.
+type leadership struct {
 	// leader is 0 if there is none.
 	leader raft.ID
 	term   raft.Term
@@ -38,255 +38,237 @@ type tenure struct {
 	restartIndex raft.Index
 }
 
-// isReplicated reports whether all connected members have applied a write of this tenure.
-func (t *tenure) isReplicated() bool { return t.written > 0 && t.reached >= t.written }
+// isReplicated reports whether all connected members have applied a write of this leadership.
+func (l *leadership) isReplicated() bool { return l.written > 0 && l.reached >= l.written }
 
-// excuseIfLate allows one more deposed leader for a message from the time of the faults. Its reply can bring a higher
+// allowForLateMessage allows one more deposed leader for a message from the time of the faults. Its reply can bring a higher
 // term, for example from a member that has been removed since, and keeps campaigning.
-func (s *settleCheck) excuseIfLate(sent unit.Time) {
+func (s *settleCheck) allowForLateMessage(sent unit.Time) {
 	if sent < s.start && s.deposed > 0 {
 		s.deposed--
 	}
 }
 
-// observeTenure starts a new tenure if the leader, its term or its configuration has changed.
-func (w *World) observeTenure() {
-	s := &w.settle
-	current := tenure{leader: w.Leader(), start: w.now}
+// observeLeadership starts a new leadership if the leader, its term or its configuration has changed.
+func (s *settleCheck) observeLeadership(w *World) {
+	current := leadership{leader: w.Leader(), start: w.now}
 	if current.leader != 0 {
 		current.term = w.host(current.leader).term
 		current.config = w.host(current.leader).core().Members()
 	}
 
-	t := &s.tenure
-	if current.term != t.term && t.written > 0 && t.hasQuorum && len(w.operator.changes) == 0 {
+	l := &s.leadership
+	if current.term != l.term && l.written > 0 && l.hasQuorum && len(w.operator.changes) == 0 {
 		s.deposed++
 	}
-	if current.term != t.term || !current.config.Equal(t.config) {
-		*t = current
+	if current.term != l.term || !current.config.Equal(l.config) {
+		*l = current
 		for i := range w.hosts {
 			w.hosts[i].probe = probe{earlierProbes: w.probesSent}
 		}
 	}
 
-	t.connected = selectIDs(t.config.Members(), func(id raft.ID) bool { return w.areConnected(t.leader, id) })
-	t.hasQuorum = t.leader != 0 && safety.IsQuorum(t.connected, t.config)
-	if t.leader != 0 && !t.hasQuorum {
-		t.connected = selectIDs(w.peersInContact(t.leader), t.config.IsMember)
+	l.connected = selectIDs(l.config.Members(), func(id raft.ID) bool { return s.areConnected(w, l.leader, id) })
+	l.hasQuorum = l.leader != 0 && safety.IsQuorum(l.connected, l.config)
+	if l.leader != 0 && !l.hasQuorum {
+		l.connected = selectIDs(peersInContact(w, l.leader), l.config.IsMember)
 	}
 }
 
 // observeProgress advances the rounds of catching up, and describes each thing that the cluster has yet to do.
-func (w *World) observeProgress() (waiting []string) {
-	s := &w.settle
-	t := &w.settle.tenure
+func (s *settleCheck) observeProgress(w *World) (waiting []string) {
+	l := &s.leadership
 	if s.deposed > maxDeposed {
 		waiting = append(waiting, fmt.Sprintf("%d working leaders were deposed in a row", s.deposed))
 	}
-	if t.leader == 0 {
+	if l.leader == 0 {
 		return append(waiting, "there is no leader")
 	}
 
-	if !slices.ContainsFunc(t.connected, w.lags) {
-		w.startCatchUp()
+	if !s.anyLags(w) {
+		s.startCatchUp(w)
 	}
-	w.allowForNewSnapshot()
-	if !t.isReplicated() || w.isCatchUpLate() {
-		for _, id := range t.connected {
-			waiting = append(waiting, w.describeLag(id))
+	s.allowForNewSnapshot(w)
+	if !l.isReplicated() || s.isCatchUpLate(w) {
+		for _, id := range l.connected {
+			waiting = append(waiting, s.describeLag(w, id))
 		}
 	}
 
-	waiting = append(waiting, w.describePendingChange(), w.describeProbe(t.leader))
-	for _, id := range t.connected {
-		if id != t.leader && t.isReplicated() {
-			waiting = append(waiting, w.describeProbe(id))
+	waiting = append(waiting, s.describePendingChange(w), describeProbe(w, l.leader))
+	for _, id := range l.connected {
+		if id != l.leader && l.isReplicated() {
+			waiting = append(waiting, describeProbe(w, id))
 		}
 	}
 	return slices.DeleteFunc(waiting, func(text string) bool { return text == "" })
 }
 
 // startCatchUp requires the connected members to catch up with the present end of the leader's log.
-func (w *World) startCatchUp() {
-	s := &w.settle
-	t := &w.settle.tenure
-	t.reached = t.target
-	t.target = w.host(t.leader).core().Last().Index
-	t.roundStart = w.now
-	t.transferTime = 0
-	t.extraTime = 0
-	t.snapshotIndex = w.host(t.leader).core().Snapshot().Last.Index
-	t.restartTime = w.now
-	t.restartIndex = t.snapshotIndex
-	for _, id := range t.connected {
-		if id != t.leader && w.host(id).replica != nil && w.lags(id) {
-			backlog := w.network.Backlog(w.now, t.leader, id) + w.network.Backlog(w.now, id, t.leader)
-			t.transferTime = max(t.transferTime, backlog+w.timeToTransfer(t.leader, id))
+func (s *settleCheck) startCatchUp(w *World) {
+	l := &s.leadership
+	l.reached = l.target
+	l.target = w.host(l.leader).core().Last().Index
+	l.roundStart = w.now
+	l.transferTime = 0
+	l.extraTime = 0
+	l.snapshotIndex = w.host(l.leader).core().Snapshot().Last.Index
+	l.restartTime = w.now
+	l.restartIndex = l.snapshotIndex
+	for _, id := range l.connected {
+		if id != l.leader && w.host(id).replica != nil && s.lags(w, id) {
+			backlog := w.network.Backlog(w.now, l.leader, id) + w.network.Backlog(w.now, id, l.leader)
+			l.transferTime = max(l.transferTime, backlog+timeToTransfer(w, l.leader, id))
 		}
 	}
-	if t.reached > 0 && !s.isInSecondHalf(w.now) {
+	if l.reached > 0 && !s.isInSecondHalf(w.now) {
 		s.maxTransferTime = 0 // the earlier transfers have left enough time
 	}
-	s.maxTransferTime = max(s.maxTransferTime, t.transferTime)
+	s.maxTransferTime = max(s.maxTransferTime, l.transferTime)
 
-	if !slices.ContainsFunc(t.connected, w.lags) {
-		t.reached = t.target
+	if !s.anyLags(w) {
+		l.reached = l.target
 	}
 }
 
 // allowForNewSnapshot extends the round if the leader has a new snapshot, which a member may receive instead of a
 // smaller one. Once the snapshots have advanced by more than RaftLimits.MaxKeepEntries, a correct leader may abandon
 // its transfers, so the time already spent is added too.
-func (w *World) allowForNewSnapshot() {
-	t := &w.settle.tenure
-	newest := w.host(t.leader).core().Snapshot().Last.Index
-	if newest == t.snapshotIndex {
+func (s *settleCheck) allowForNewSnapshot(w *World) {
+	l := &s.leadership
+	newest := w.host(l.leader).core().Snapshot().Last.Index
+	if newest == l.snapshotIndex {
 		return
 	}
 
-	t.snapshotIndex = newest
-	if newest > t.restartIndex+raft.Index(w.raftLimits().MaxKeepEntries) {
-		t.restartTime = w.now
-		t.restartIndex = newest
+	l.snapshotIndex = newest
+	if newest > l.restartIndex+raft.Index(raftLimits(w).MaxKeepEntries) {
+		l.restartTime = w.now
+		l.restartIndex = newest
 	}
-	for _, id := range t.connected {
-		if w.lags(id) && w.needsSnapshot(id) {
-			needed := t.restartTime - t.roundStart + w.timeToTransfer(t.leader, id)
-			t.extraTime = max(t.extraTime, needed-t.transferTime)
+	for _, id := range l.connected {
+		if s.lags(w, id) && s.needsSnapshot(w, id) {
+			needed := l.restartTime - l.roundStart + timeToTransfer(w, l.leader, id)
+			l.extraTime = max(l.extraTime, needed-l.transferTime)
 		}
 	}
 }
 
 // raftLimits returns a configuration with the limits that all members use.
-func (w *World) raftLimits() raft.Config {
+func raftLimits(w *World) raft.Config {
 	limits := raft.DefaultConfig(1)
 	w.config.RaftLimits.applyTo(&limits)
 	return limits
 }
 
 // lags reports whether member id has yet to store and apply the target of the current round.
-func (w *World) lags(id raft.ID) bool {
+func (s *settleCheck) lags(w *World, id raft.ID) bool {
 	r := w.Replica(id)
-	target := w.settle.tenure.target
+	target := s.leadership.target
 	return target > 0 && (r == nil || min(r.Applied(), r.Node().Durable()) < target)
 }
 
+func (s *settleCheck) anyLags(w *World) bool {
+	return slices.ContainsFunc(s.leadership.connected, func(id raft.ID) bool { return s.lags(w, id) })
+}
+
 // describeLag says how far member id has come in the current round, or returns "" if it has finished.
-func (w *World) describeLag(id raft.ID) string {
+func (s *settleCheck) describeLag(w *World, id raft.ID) string {
 	r := w.Replica(id)
-	t := &w.settle.tenure
+	l := &s.leadership
 	switch {
-	case !w.lags(id):
+	case !s.lags(w, id):
 		return ""
 	case r == nil:
 		return raft.Name(id) + " is down"
-	case id == t.leader && r.Node().Commit() < t.target:
+	case id == l.leader && r.Node().Commit() < l.target:
 		return fmt.Sprintf("the leader %s has committed %d of the %d entries that it had %v ago",
-			raft.Name(id), r.Node().Commit(), t.target, wholeMillis(w.now-t.roundStart))
+			raft.Name(id), r.Node().Commit(), l.target, timing.WholeMillis(w.now-l.roundStart))
 	}
 
 	text := fmt.Sprintf("%s has stored %d and applied %d of the %d entries that the leader had %v ago",
-		raft.Name(id), min(r.Node().Durable(), t.target), min(r.Applied(), t.target), t.target,
-		wholeMillis(w.now-t.roundStart))
-	if w.needsSnapshot(id) {
-		text += fmt.Sprintf(", and needs a snapshot of %d bytes", w.host(t.leader).core().Snapshot().Size)
+		raft.Name(id), min(r.Node().Durable(), l.target), min(r.Applied(), l.target), l.target,
+		timing.WholeMillis(w.now-l.roundStart))
+	if s.needsSnapshot(w, id) {
+		text += fmt.Sprintf(", and needs a snapshot of %d bytes", w.host(l.leader).core().Snapshot().Size)
 	}
 	return text
 }
 
 // needsSnapshot reports whether member id is up, and the leader has compacted the first entry that it may lack.
-func (w *World) needsSnapshot(id raft.ID) bool {
+func (s *settleCheck) needsSnapshot(w *World, id raft.ID) bool {
 	r := w.Replica(id)
-	t := &w.settle.tenure
+	l := &s.leadership
 	if r == nil {
 		return false
 	}
 
 	matched := r.Node().Commit() // later entries may conflict with the leader's, unless one is of its term (§5.3)
-	if last := r.Node().Last(); last.Term == t.term {
+	if last := r.Node().Last(); last.Term == l.term {
 		matched = last.Index
 	}
-	return matched+1 < w.host(t.leader).core().First()
+	return matched+1 < w.host(l.leader).core().First()
 }
 
-// A round of catching up may take catchUpTimeouts election timeouts, plus transferSlack times the time that the data
-// needs if each message waits for the reply to the previous one.
-const catchUpTimeouts, transferSlack = 10, 3
+// A round of catching up may take catchUpTimeouts election timeouts, plus the time to transfer the data.
+const catchUpTimeouts = 10
 
 // isCatchUpLate reports whether the current round has taken too long, unless its extra time counts. Extra time only
 // postpones the verdict: a cluster that is late has not settled.
-func (w *World) isCatchUpLate() bool {
-	t := &w.settle.tenure
-	return t.hasQuorum && w.now > t.roundStart+w.catchUpLimit()-t.extraTime
+func (s *settleCheck) isCatchUpLate(w *World) bool {
+	l := &s.leadership
+	return l.hasQuorum && w.now > l.roundStart+s.catchUpLimit(w)-l.extraTime
 }
 
 // isCatchUpOverdue reports whether the current round has taken too long.
-func (w *World) isCatchUpOverdue() bool {
-	t := &w.settle.tenure
-	return t.hasQuorum && w.now > t.roundStart+w.catchUpLimit()
+func (s *settleCheck) isCatchUpOverdue(w *World) bool {
+	l := &s.leadership
+	return l.hasQuorum && w.now > l.roundStart+s.catchUpLimit(w)
 }
 
-func (w *World) catchUpLimit() unit.Time {
-	return catchUpTimeouts*w.config.Timing.Election.Max + w.settle.tenure.transferTime + w.settle.tenure.extraTime
+func (s *settleCheck) catchUpLimit(w *World) unit.Time {
+	return catchUpTimeouts*w.config.Timing.Election.Max + s.leadership.transferTime + s.leadership.extraTime
 }
 
-// maxProbeBytes is the most data that package raft sends while it searches for the end of a member's log.
-const maxProbeBytes = 1 << 10
-
-// timeToTransfer returns how long a leader may take to send member id the data it lacks, over empty links. That is
-// transferSlack times an estimate: the size of the data divided by the bandwidth, plus one round trip for each batch of
-// entries or chunk of a snapshot.
-func (w *World) timeToTransfer(leader, id raft.ID) unit.Time {
+// timeToTransfer returns how long a leader may take to send member id the data it lacks, over empty links.
+func timeToTransfer(w *World, leader, id raft.ID) unit.Time {
 	c := &w.config
+	limits := raftLimits(w)
+	t := timing.Transfer{
+		BatchEntries: c.Batch, BatchBytes: min(limits.MaxInflightBytes, limits.MaxMessageBytes),
+		ChunkBytes: c.Snapshots.Chunk, FastBacktrack: c.Options.FastBacktrack,
+	}
+
 	n := w.host(leader).core()
 	applied := w.Replica(id).Applied()
-	var entries, logBytes int
 	for i := max(applied+1, n.First()); i <= n.Last().Index; i++ {
 		e, _ := n.Entry(i)
-		entries++
-		logBytes += e.WireSize()
+		t.Entries++
+		t.LogBytes += e.WireSize()
 	}
 
+	snapshot := n.Snapshot()
+	if applied < snapshot.Last.Index {
+		t.SnapshotBytes = int(snapshot.Size)
+	}
 	// If the leader compacts its log meanwhile, the member needs the next snapshot too.
-	var snapshotBytes int
-	if s := n.Snapshot(); applied < s.Last.Index {
-		snapshotBytes = int(s.Size)
+	if c.Snapshots.Every > 0 && n.Last().Index+1 >= snapshot.Last.Index+raft.Index(c.Snapshots.Every) {
+		t.SnapshotBytes += int(snapshot.Size) + t.LogBytes
 	}
-	if s := n.Snapshot(); c.Snapshots.Every > 0 && n.Last().Index+1 >= s.Last.Index+raft.Index(c.Snapshots.Every) {
-		snapshotBytes += int(s.Size) + logBytes
-	}
-
-	limits := w.raftLimits()
-	batches := min(entries, entries/c.Batch+logBytes/min(limits.MaxInflightBytes, limits.MaxMessageBytes))
-	if w.network.Settings(leader, id).Reorder > 0 {
-		// Each batch may be overtaken, and the leader then repeats all that follow it. The limit prevents an overflow.
-		logBytes = int(min(int64(logBytes)*int64(1+batches), 1<<29))
-	}
-	messages := batches + snapshotBytes/c.Snapshots.Chunk
-	header := raft.WireSize(&raft.AppendEntries{})
-	bytes := logBytes + snapshotBytes + messages*header
-	if !c.Options.FastBacktrack { // the leader finds the end of the member's log one entry at a time
-		messages += entries
-		bytes += entries * min(logBytes+header, maxProbeBytes)
-	}
-
-	transmission := network.TransmissionTime(w.network.Settings(leader, id), int64(bytes))
-	replies := network.TransmissionTime(w.network.Settings(id, leader), int64(messages*header))
-	roundTrips := unit.Time(messages) * (w.messageDelay(leader, id) + w.messageDelay(id, leader))
-	return transferSlack * (transmission + replies + roundTrips)
+	return t.Limit(pathOf(w, leader, id), pathOf(w, id, leader))
 }
 
 // describePendingChange describes a membership change that the cluster has yet to complete, or returns "".
-func (w *World) describePendingChange() string {
-	t := &w.settle.tenure
+func (s *settleCheck) describePendingChange(w *World) string {
+	l := &s.leadership
 	hasFault := func(id raft.ID) bool {
-		return w.isMember(id) && w.host(id).fatalErr == nil && !w.areConnected(t.leader, id)
+		return w.isMember(id) && w.host(id).fatalErr == nil && !s.areConnected(w, l.leader, id)
 	}
 
 	switch {
 	// A removed leader must step down, but only after it has committed an entry of its own term.
-	case !w.safety.Config().IsVoter(t.leader) && w.safety.CommitTerm() >= t.term:
-		return raft.Name(t.leader) + " still leads but is no longer a voter"
+	case !w.safety.Config().IsVoter(l.leader) && w.safety.CommitTerm() >= l.term:
+		return raft.Name(l.leader) + " still leads but is no longer a voter"
 	case slices.ContainsFunc(w.MemberIDs(), hasFault): // a change may have to wait for that member
 	case len(w.operator.changes) > 0:
 		return fmt.Sprintf("the change `%v` waits %s", w.operator.changes[0], w.describeObstacles(w.changeObstacles()))

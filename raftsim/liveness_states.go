@@ -24,11 +24,11 @@ type stateComparison struct {
 }
 
 // describeUnawareMembers describes the connected members that do not know their leader.
-func (w *World) describeUnawareMembers() (list []string) {
-	t := &w.settle.tenure
-	for _, id := range t.connected {
-		if r := w.Replica(id); r != nil && r.Node().Leader() != t.leader {
-			list = append(list, fmt.Sprintf("%s does not know that %s leads", raft.Name(id), raft.Name(t.leader)))
+func (s *settleCheck) describeUnawareMembers(w *World) (list []string) {
+	l := &s.leadership
+	for _, id := range l.connected {
+		if r := w.Replica(id); r != nil && r.Node().Leader() != l.leader {
+			list = append(list, fmt.Sprintf("%s does not know that %s leads", raft.Name(id), raft.Name(l.leader)))
 		}
 	}
 	return list
@@ -36,16 +36,16 @@ func (w *World) describeUnawareMembers() (list []string) {
 
 // compareStates compares each connected member with the leader, after the same entries. As a side effect, it reports a
 // violation if their copies of Config.Machine differ.
-func (w *World) compareStates() (c stateComparison) {
-	for _, id := range w.settle.tenure.connected {
-		w.compareWithLeader(id, &c)
+func (s *settleCheck) compareStates(w *World) (c stateComparison) {
+	for _, id := range s.leadership.connected {
+		s.compareWithLeader(w, id, &c)
 	}
 	return c
 }
 
 // compareWithLeader adds to c how member id differs from the leader.
-func (w *World) compareWithLeader(id raft.ID, c *stateComparison) {
-	leaderID := w.settle.tenure.leader
+func (s *settleCheck) compareWithLeader(w *World, id raft.ID, c *stateComparison) {
+	leaderID := s.leadership.leader
 	r, leader := w.Replica(id), w.Replica(leaderID)
 	if r == nil {
 		c.skipped = append(c.skipped, id)
@@ -55,8 +55,8 @@ func (w *World) compareWithLeader(id raft.ID, c *stateComparison) {
 	// Under load, two members have hardly ever applied the same entries at the same moment. So compare the states that
 	// they will have at the higher of their two indexes.
 	index := max(r.Applied(), leader.Applied())
-	state := w.stateAfter(id, index)
-	leaderState := w.stateAfter(leaderID, index)
+	state := s.stateAfter(w, id, index)
+	leaderState := s.stateAfter(w, leaderID, index)
 	switch {
 	case state == nil || leaderState == nil:
 		c.skipped = append(c.skipped, id)
@@ -86,7 +86,7 @@ func haveSameHistory(a, b *machine.Machine) bool {
 
 // stateAfter returns the state machine that the running member id will have once it has applied the committed log up
 // to index. The member does not change. The result is nil if the entries that it lacks have been compacted.
-func (w *World) stateAfter(id raft.ID, index raft.Index) *machine.Machine {
+func (s *settleCheck) stateAfter(w *World, id raft.ID, index raft.Index) *machine.Machine {
 	r := w.Replica(id)
 	if r.Applied() == index {
 		return r.Machine()
@@ -94,7 +94,7 @@ func (w *World) stateAfter(id raft.ID, index raft.Index) *machine.Machine {
 
 	var entries []raft.Entry
 	for i := r.Applied() + 1; i <= index; i++ {
-		e, isKept := w.committedEntry(i)
+		e, isKept := s.committedEntry(w, i)
 		if !isKept {
 			return nil
 		}
@@ -104,8 +104,8 @@ func (w *World) stateAfter(id raft.ID, index raft.Index) *machine.Machine {
 }
 
 // committedEntry returns the committed entry at index i, or false if no connected member's log has it.
-func (w *World) committedEntry(i raft.Index) (raft.Entry, bool) {
-	for _, id := range w.settle.tenure.connected {
+func (s *settleCheck) committedEntry(w *World, i raft.Index) (raft.Entry, bool) {
+	for _, id := range s.leadership.connected {
 		if r := w.Replica(id); r != nil && w.safety.HasCommitted(id, i) {
 			if e, isKept := r.Node().Entry(i); isKept {
 				return e, true
@@ -117,8 +117,8 @@ func (w *World) committedEntry(i raft.Index) (raft.Entry, bool) {
 
 // describeCaveats describes the alarms of a settled cluster, and the members that are not known to agree with their
 // leader. None of that violates Liveness: only an operator can disarm an alarm, or repair a store.
-func (w *World) describeCaveats(c *stateComparison) (list []string) {
-	alarms := w.Replica(w.settle.tenure.leader).Machine().Alarms()
+func (s *settleCheck) describeCaveats(w *World, c *stateComparison) (list []string) {
+	alarms := w.Replica(s.leadership.leader).Machine().Alarms()
 	isRaised := func(alarm kv.Alarm) bool {
 		return slices.ContainsFunc(alarms, func(a kv.MemberAlarm) bool { return a.Alarm == alarm })
 	}

@@ -98,7 +98,7 @@ func (w *World) deliverMessage(x scheduledEvent) {
 
 	w.emit(e)
 	if e.Kind == trace.MessageDelivered {
-		w.settle.excuseIfLate(x.sent)
+		w.settle.allowForLateMessage(x.sent)
 		w.stepMember(to, replica.Receive{From: x.from, Message: x.message})
 	}
 }
@@ -146,4 +146,10 @@ func bit(b bool) uint64 {
 		return 1
 	}
 	return 0
+}
+
+// mayDeliver reports whether the link from→to delivers any messages, now or after its next flap.
+func (w *World) mayDeliver(from, to raft.ID) bool {
+	isOpen := !w.network.IsBlocked(from, to) || w.network.FlapPeriod(from, to) > 0
+	return from == to || (isOpen && w.network.Settings(from, to).Drop < unit.Always)
 }

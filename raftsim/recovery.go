@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/castaway-kv/castaway/internal/property"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/machine"
 	"github.com/castaway-kv/castaway/raft"
@@ -52,7 +53,7 @@ func (w *World) createCluster(members raft.Configuration, lastKept raft.Index) {
 	if lastKept < before {
 		// Committed entries were discarded on purpose, so a history that lacks them does not indicate a bug.
 		w.addExcuse(fmt.Sprintf("%s restarted without the entries committed after index %d",
-			raft.Names(members.Voters), lastKept), brokenByNewCluster)
+			raft.Names(members.Voters), lastKept), property.NewCluster)
 	}
 
 	for _, a := range w.operator.changes {
@@ -70,7 +71,7 @@ func (w *World) createCluster(members raft.Configuration, lastKept raft.Index) {
 
 // reportSplitBrain records that h leads a cluster that disaster recovery has replaced, so their writes can diverge.
 func (w *World) reportSplitBrain(h *host) {
-	w.addExcuse(raft.Name(h.id)+" leads a former cluster (split brain)", brokenByNewCluster)
+	w.addExcuse(raft.Name(h.id)+" leads a former cluster (split brain)", property.NewCluster)
 	w.emit(trace.Event{Kind: trace.ClusterSplit, Member: h.id, Term: h.term})
 }
 
@@ -162,7 +163,7 @@ func (w *World) restoreBackup(b *backup, members raft.Configuration, bump kv.Rev
 	w.createCluster(members, b.last.Index)
 	if bump > 0 { // the checkers can't account for the jump in revisions
 		w.addExcuse(fmt.Sprintf("%s restarted with a revision that is %d higher", raft.Names(members.Voters), bump),
-			brokenByNewCluster)
+			property.NewCluster)
 	}
 
 	for _, id := range members.Voters {

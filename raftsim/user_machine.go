@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/castaway-kv/castaway/internal/property"
 	"github.com/castaway-kv/castaway/internal/statediff"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/machine"
@@ -35,7 +36,7 @@ func (w *World) recoverUserPanic() {
 	wrapped, ok := x.(userPanic)
 	switch {
 	case !ok && w.config.RulesMayPanic:
-		w.violate("StateIsPossible", nil, "%s gets into a state that Raft rules out: %v", raft.Name(w.lastStepped), x)
+		w.violate(property.StateIsPossible, nil, "%s gets into a state that Raft rules out: %v", raft.Name(w.lastStepped), x)
 		return
 	case !ok:
 		panic(x)
@@ -47,7 +48,7 @@ func (w *World) recoverUserPanic() {
 		members = []raft.ID{w.lastStepped}
 		text += " of " + raft.Name(w.lastStepped)
 	}
-	w.violate("StateMachineSafety", members, "%s %s", text, wrapped)
+	w.violate(property.StateMachineSafety, members, "%s %s", text, wrapped)
 }
 
 // describeResultMismatch describes how the result of user command a on member h differs from the result on the first
@@ -87,7 +88,7 @@ func (w *World) checkUserState(index raft.Index, members [2]raft.ID, states [2]*
 	}
 	if x, y := states[0].User().Save(), states[1].User().Save(); x != y {
 		x, y = statediff.Excerpts(x, y)
-		w.violate("StateMachineSafety", members[:],
+		w.violate(property.StateMachineSafety, members[:],
 			"after index %d of the log, the state machine of %s saves %s, but %s's saves %s",
 			index, raft.Name(members[0]), x, raft.Name(members[1]), y)
 	}

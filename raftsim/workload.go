@@ -225,3 +225,6 @@ func (w *World) setClaim(c *client, i int, claim trace.Claim) {
 		w.emit(trace.Event{Kind: trace.LockClaimed, Client: held.Name, Claim: &held.Claim})
 	}
 }
+
+// isDraining reports whether action.Settle.DrainAfter has stopped the workloads.
+func (w *World) isDraining() bool { return w.drainAt > 0 && w.now >= w.drainAt }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/castaway-kv/castaway/internal/cow"
 	"github.com/castaway-kv/castaway/internal/mix"
+	"github.com/castaway-kv/castaway/internal/property"
 	"github.com/castaway-kv/castaway/kv/mvcc"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raft"
@@ -214,7 +215,7 @@ func (w *World) Step() {
 	w.stepsThisSecond++
 	if w.config.MaxSteps > 0 && w.stepsThisSecond > w.config.MaxSteps {
 		w.halted = true
-		w.violate("Progress", nil, "one simulated second takes more than %d steps", w.config.MaxSteps)
+		w.violate(property.Progress, nil, "one simulated second takes more than %d steps", w.config.MaxSteps)
 	}
 	w.checkResponses()
 	w.skipEarlyTimers()
@@ -251,9 +252,9 @@ func (w *World) handleEvent(x scheduledEvent) {
 	case doOperatorStep:
 		w.stepOperator()
 	case doSettleCheck:
-		w.pollSettle(x.number)
+		w.settle.poll(w, x.number)
 	case doProbe:
-		w.probeIfDue(w.host(x.member))
+		w.settle.probeIfDue(w, w.host(x.member))
 	case doConnect:
 		w.connectRemovedMember(x)
 	case doRequest:

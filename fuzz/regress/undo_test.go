@@ -95,7 +95,7 @@ var undos = map[string]undo{
 
 	// The simulator's faults and clients.
 	"clock-stands-still-after-settle": failsWith("Liveness: .* no leader",
-		replace("raftsim/settle.go", "h.clock.Repair(w.now)",
+		replace("raftsim/exec_settle.go", "h.clock.Repair(w.now)",
 			"if INJECTED { h.clock.SetRate(w.now, 0) } else { OLD }")),
 	"disconnect-between-attempts": failsWith("panic: .* out of range.*sendRequest",
 		replace("raftsim/exec_client.go", "!c.backingOff", "(OLD || INJECTED)")),

@@ -3,6 +3,7 @@ package shrink
 import (
 	"slices"
 
+	"github.com/castaway-kv/castaway/internal/property"
 	"github.com/castaway-kv/castaway/fuzz"
 	"github.com/castaway-kv/castaway/internal/minimize"
 	"github.com/castaway-kv/castaway/raftsim/random"
@@ -20,7 +21,7 @@ const (
 // (shortest delay, no loss), except for the few that the violation requires, which are listed in Config.Choices.
 func (s *Shrinker) removeRandomness() {
 	// Benign is the setting that gives every choice its default outcome.
-	if s.Best.Config.Benign || (s.property == "Liveness" && !s.RequireBug) {
+	if s.Best.Config.Benign || (s.property == property.Liveness && !s.RequireBug) {
 		return // without randomized election timeouts, even a correct cluster may never elect a leader
 	}
 	if s.trySameSeed(func(c *fuzz.Case) { c.Config.Benign = true }) {

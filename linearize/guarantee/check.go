@@ -3,6 +3,7 @@ package guarantee
 import (
 	"fmt"
 
+	"github.com/castaway-kv/castaway/internal/property"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/linearize/internal/format"
@@ -12,19 +13,19 @@ import (
 const (
 	// AppliedLog guarantees that each applied Raft log entry has the same effect on the cluster's revision as it has
 	// when replayed on a reference store.
-	AppliedLog linearize.PropertyName = "AppliedLog"
+	AppliedLog linearize.PropertyName = property.AppliedLog
 	// SerializableReads guarantees that a serializable read shows the store at some revision, and that this revision
 	// never decreases until the member restarts.
-	SerializableReads linearize.PropertyName = "SerializableReads"
+	SerializableReads linearize.PropertyName = property.SerializableReads
 	// ExplicitRevisions guarantees that a read at an explicit revision shows exactly that revision, and is rejected
 	// as compacted or future only if the revision really is.
-	ExplicitRevisions linearize.PropertyName = "ExplicitRevisions"
+	ExplicitRevisions linearize.PropertyName = property.ExplicitRevisions
 	// WatchIsComplete guarantees that a watch receives every matching event exactly once and in order.
-	WatchIsComplete linearize.PropertyName = "WatchIsComplete"
+	WatchIsComplete linearize.PropertyName = property.WatchIsComplete
 	// Durability guarantees that every acknowledged write, lease grant, revoke and compaction is in the final log.
-	Durability linearize.PropertyName = "Durability"
+	Durability linearize.PropertyName = property.Durability
 	// Honesty guarantees that a refused request (one that failed with a definite error) has no effect.
-	Honesty linearize.PropertyName = "Honesty"
+	Honesty linearize.PropertyName = property.Honesty
 )
 
 // Record is the input of Check: everything that was recorded about a run. A guarantee is reported as NotChecked if

@@ -1,6 +1,7 @@
 package bugs
 
 import (
+	"github.com/castaway-kv/castaway/internal/property"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
 )
@@ -11,7 +12,7 @@ func diskBugs() []Bug {
 		{
 			Name:     "ack-before-fsync",
 			Rule:     "Raft.LeaderMatch",
-			Violates: "CommittedIsDurable",
+			Violates: property.CommittedIsDurable,
 			Summary:  "A leader acknowledges a write after counting its own copy, which isn't on disk yet.",
 			apply: func(c *raftsim.Config) {
 				c.Rules.Raft.LeaderMatch = func(_, last raft.Index) raft.Index { return last }
@@ -20,7 +21,7 @@ func diskBugs() []Bug {
 		{
 			Name:     "log-before-term",
 			Rule:     "Replica.TermFirst",
-			Violates: "SyncedIsKept",
+			Violates: property.SyncedIsKept,
 			Summary:  "An entry reaches the disk before its term does, and the member crashes in between.",
 			Note: "Recovery finds an entry from a later term than the member's own and refuses to start, so " +
 				"the member never comes back.",
@@ -29,7 +30,7 @@ func diskBugs() []Bug {
 		{
 			Name:        "lying-fsync",
 			Rule:        "BeyondModel",
-			Violates:    "LeaderCompleteness",
+			Violates:    property.LeaderCompleteness,
 			BeyondModel: true,
 			Summary: "A disk reports a successful sync that never happened. After a power failure, the member " +
 				"becomes leader without some committed entries.",
@@ -40,7 +41,7 @@ func diskBugs() []Bug {
 		{
 			Name:     "fsync-retry",
 			Rule:     "Host.TrustsDisk",
-			Violates: "LeaderCompleteness",
+			Violates: property.LeaderCompleteness,
 			Summary: "A member retries a failed fsync, which succeeds even though the operating system has " +
 				"already dropped the data.",
 			Note: "In the scenario, a member becomes leader without the lost entries. The bug can also cause " +
@@ -52,7 +53,7 @@ func diskBugs() []Bug {
 		{
 			Name:     "torn-tail-rejected",
 			Rule:     "Wal.MayTruncateTail",
-			Violates: "Liveness",
+			Violates: property.Liveness,
 			Summary: "A member refuses to start because a crash tore its last record, even though that record was " +
 				"never acknowledged.",
 			apply: func(c *raftsim.Config) { c.Rules.Wal.MayTruncateTail = never },
@@ -60,7 +61,7 @@ func diskBugs() []Bug {
 		{
 			Name:     "torn-middle-accepted",
 			Rule:     "Wal.ProvesLoss",
-			Violates: "LeaderCompleteness",
+			Violates: property.LeaderCompleteness,
 			Summary: "Recovery mistakes damage in the middle of the log for a torn tail and removes the " +
 				"acknowledged records after it.",
 			Note: "CommittedIsDurable is checked only when an entry is committed, which is before the damage " +
@@ -72,7 +73,7 @@ func diskBugs() []Bug {
 		{
 			Name:     "applied-index-first",
 			Rule:     "Replica.HasState",
-			Violates: "StateMachineSafety",
+			Violates: property.StateMachineSafety,
 			Summary: "The applied index is saved separately from the data and trusted even when the data is " +
 				"missing.",
 			Note: "Castaway keeps the applied index in the log's Base record and the data in a snapshot file, " +

@@ -1,6 +1,7 @@
 package bugs
 
 import (
+	"github.com/castaway-kv/castaway/internal/property"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
 )
@@ -11,14 +12,14 @@ func replicationBugs() []Bug {
 		{
 			Name:      "commit-old-term",
 			Rule:      "Raft.MayCommit",
-			Violates:  "LeaderCompleteness",
+			Violates:  property.LeaderCompleteness,
 			Summary:   "An entry from an earlier term counts as committed once a majority has it.",
 			Statement: "rule leader-commit true",
 		},
 		{
 			Name:     "heartbeat-truncates",
 			Rule:     "Raft.TruncatesAfterAppend",
-			Violates: "CommittedIsDurable",
+			Violates: property.CommittedIsDurable,
 			Summary:  "A late heartbeat deletes all entries after the one it refers to.",
 			apply: func(c *raftsim.Config) {
 				c.Rules.Raft.TruncatesAfterAppend = func(entries int) bool { return entries == 0 }
@@ -27,7 +28,7 @@ func replicationBugs() []Bug {
 		{
 			Name:     "truncate-without-conflict",
 			Rule:     "Raft.MustTruncate",
-			Violates: "CommittedIsDurable",
+			Violates: property.CommittedIsDurable,
 			Summary: "Every append removes all entries after it, so a late duplicate of an old message deletes " +
 				"newer entries.",
 			Statement: "rule truncate true",
@@ -35,21 +36,21 @@ func replicationBugs() []Bug {
 		{
 			Name:      "prev-term-unchecked",
 			Rule:      "Raft.PrevMatches",
-			Violates:  "LogMatching",
+			Violates:  property.LogMatching,
 			Summary:   "A follower accepts entries if it has any entry at prevLogIndex, regardless of its term.",
 			Statement: "rule consistent true",
 		},
 		{
 			Name:     "conflict-tail-kept",
 			Rule:     "Raft.ConflictRemovesTail",
-			Violates: "LogMatching",
+			Violates: property.LogMatching,
 			Summary:  "A conflicting entry is replaced, but the entries after it are kept.",
 			apply:    func(c *raftsim.Config) { c.Rules.Raft.ConflictRemovesTail = never },
 		},
 		{
 			Name:     "commit-past-verified",
 			Rule:     "Raft.CommitBound",
-			Violates: "StateMachineSafety",
+			Violates: property.StateMachineSafety,
 			Summary: "A follower commits as many entries as its leader, including some it never checked against " +
 				"the leader's log.",
 			Statement: "rule follower-commit leaderCommit",
@@ -57,21 +58,21 @@ func replicationBugs() []Bug {
 		{
 			Name:      "quorum-miscounted",
 			Rule:      "Raft.IsQuorum",
-			Violates:  "CommittedIsDurable",
+			Violates:  property.CommittedIsDurable,
 			Summary:   "Half of the voters count as a majority.",
 			Statement: "rule quorum votes >= members / 2",
 		},
 		{
 			Name:      "ack-own-tail",
 			Rule:      "Raft.AckIndex",
-			Violates:  "CommittedIsDurable",
+			Violates:  property.CommittedIsDurable,
 			Summary:   "A follower acknowledges its entire log, including entries the leader never sent.",
 			Statement: "rule acknowledge my.lastIndex",
 		},
 		{
 			Name:     "rollback-on-follow",
 			Rule:     "Raft.TruncatesOnNewTerm",
-			Violates: "CommittedIsDurable",
+			Violates: property.CommittedIsDurable,
 			Summary: "A member that learns of a later term removes its uncommitted entries, even though it has " +
 				"acknowledged them.",
 			apply: func(c *raftsim.Config) { c.Rules.Raft.TruncatesOnNewTerm = always },
@@ -79,7 +80,7 @@ func replicationBugs() []Bug {
 		{
 			Name:     "deposed-appends",
 			Rule:     "Raft.FollowerAppends",
-			Violates: "LogMatching",
+			Violates: property.LogMatching,
 			Summary:  "A deposed leader that doesn't know its successor appends a client's request in the new term.",
 			apply: func(c *raftsim.Config) {
 				c.Rules.Raft.FollowerAppends = func(leader raft.ID) bool { return leader == 0 }
@@ -88,7 +89,7 @@ func replicationBugs() []Bug {
 		{
 			Name:     "snapshot-truncates-newer",
 			Rule:     "Raft.SnapshotIsRedundant",
-			Violates: "CommittedIsDurable",
+			Violates: property.CommittedIsDurable,
 			Summary:  "A late snapshot removes entries that are newer than the snapshot.",
 			apply: func(c *raftsim.Config) {
 				c.Rules.Raft.SnapshotIsRedundant = func(bool) bool { return false }
@@ -97,7 +98,7 @@ func replicationBugs() []Bug {
 		{
 			Name:     "snapshot-keeps-conflict",
 			Rule:     "Raft.InstallKeepsLog",
-			Violates: "Liveness",
+			Violates: property.Liveness,
 			Summary: "When installing a snapshot, a follower keeps a longer log that conflicts with it. Later " +
 				"entries never match.",
 			apply: func(c *raftsim.Config) {

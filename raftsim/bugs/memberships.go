@@ -1,6 +1,7 @@
 package bugs
 
 import (
+	"github.com/castaway-kv/castaway/internal/property"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
 )
@@ -11,7 +12,7 @@ func membershipBugs() []Bug {
 		{
 			Name:     "snapshot-phantom-config",
 			Rule:     "Raft.SnapshotMembers",
-			Violates: "LeaderCompleteness",
+			Violates: property.LeaderCompleteness,
 			Summary:  "A snapshot contains the newest configuration in the log, which may never be committed.",
 			apply: func(c *raftsim.Config) {
 				c.Rules.Raft.SnapshotMembers = func(_, newest raft.Configuration) raft.Configuration { return newest }
@@ -20,7 +21,7 @@ func membershipBugs() []Bug {
 		{
 			Name:     "single-change-2015",
 			Rule:     "Raft.MayChange",
-			Violates: "LeaderCompleteness",
+			Violates: property.LeaderCompleteness,
 			Summary:  "A leader changes the membership before committing an entry in its own term.",
 			apply: func(c *raftsim.Config) {
 				c.Rules.Raft.MayChange = func(newest bool, _, _ raft.Term) bool { return newest }
@@ -29,7 +30,7 @@ func membershipBugs() []Bug {
 		{
 			Name:     "config-on-apply",
 			Rule:     "Raft.ConfigurationCounts",
-			Violates: "LeaderCompleteness",
+			Violates: property.LeaderCompleteness,
 			Summary:  "A member keeps using the old configuration until it knows that the new one is committed.",
 			apply: func(c *raftsim.Config) {
 				c.Rules.Raft.ConfigurationCounts = func(index, commit raft.Index) bool { return index <= commit }
@@ -38,14 +39,14 @@ func membershipBugs() []Bug {
 		{
 			Name:     "voters-removed-first",
 			Rule:     "Raft.RemovalWaits",
-			Violates: "ToleranceIsKept",
+			Violates: property.ToleranceIsKept,
 			Summary:  "Outgoing voters are removed before their replacements have caught up and can vote.",
 			apply:    func(c *raftsim.Config) { c.Rules.Raft.RemovalWaits = never },
 		},
 		{
 			Name:     "learner-refuses-vote",
 			Rule:     "Raft.MayVote",
-			Violates: "Liveness",
+			Violates: property.Liveness,
 			Summary:  "A learner that doesn't know it has been promoted refuses to vote.",
 			apply: func(c *raftsim.Config) {
 				c.Rules.Raft.MayVote = func(voter bool) bool { return voter }
@@ -54,7 +55,7 @@ func membershipBugs() []Bug {
 		{
 			Name:     "removed-leader-stays",
 			Rule:     "Raft.MustStepDown",
-			Violates: "Liveness",
+			Violates: property.Liveness,
 			Summary:  "A leader keeps leading after its own removal is committed.",
 			apply: func(c *raftsim.Config) {
 				c.Rules.Raft.MustStepDown = func(bool) bool { return false }
@@ -63,7 +64,7 @@ func membershipBugs() []Bug {
 		{
 			Name:     "wiped-disk-same-id",
 			Rule:     "Replica.MayStart",
-			Violates: "LeaderCompleteness",
+			Violates: property.LeaderCompleteness,
 			Summary:  "A member whose disk was wiped returns under its old ID and votes as if it had never voted.",
 			apply: func(c *raftsim.Config) {
 				c.Rules.Replica.MayStart = func(_, _ bool) bool { return true }

@@ -3,6 +3,7 @@ package bugs
 import (
 	"time"
 
+	"github.com/castaway-kv/castaway/internal/property"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
 )
@@ -13,7 +14,7 @@ func readBugs() []Bug {
 		{
 			Name:     "local-leader-read",
 			Rule:     "Raft.ReadConfirmed",
-			Violates: "Linearizability",
+			Violates: property.Linearizability,
 			Summary:  "A leader serves reads without checking that it is still the leader.",
 			apply: func(c *raftsim.Config) {
 				c.Rules.Raft.ReadConfirmed = func(_, _ uint64) bool { return true }
@@ -22,7 +23,7 @@ func readBugs() []Bug {
 		{
 			Name:     "readindex-too-early",
 			Rule:     "Raft.MayRead",
-			Violates: "Linearizability",
+			Violates: property.Linearizability,
 			Summary: "A new leader serves reads before committing an entry in its own term, so its commit index " +
 				"may be out of date.",
 			apply: func(c *raftsim.Config) {
@@ -32,7 +33,7 @@ func readBugs() []Bug {
 		{
 			Name:     "readindex-id-reuse",
 			Rule:     "Replica.ReadIncarnation",
-			Violates: "Linearizability",
+			Violates: property.Linearizability,
 			Summary: "A member reuses read IDs after a restart, so a late response to an old read unblocks a new " +
 				"one.",
 			apply: func(c *raftsim.Config) {
@@ -42,7 +43,7 @@ func readBugs() []Bug {
 		{
 			Name:     "lease-read-transfer",
 			Rule:     "Raft.TransferEndsLease",
-			Violates: "Linearizability",
+			Violates: property.Linearizability,
 			Summary: "A leader still trusts its lease after starting a leadership transfer, even though its " +
 				"successor may already have taken over.",
 			apply: func(c *raftsim.Config) {
@@ -56,7 +57,7 @@ func readBugs() []Bug {
 		{
 			Name:     "lease-read-drift",
 			Rule:     "Raft.LeaseHolds",
-			Violates: "Linearizability",
+			Violates: property.Linearizability,
 			Summary: "A leader lease doesn't allow for clock drift, so a leader with a slow clock trusts it for " +
 				"too long.",
 			apply: func(c *raftsim.Config) {

@@ -1,6 +1,7 @@
 package bugs
 
 import (
+	"github.com/castaway-kv/castaway/internal/property"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raft"
@@ -14,7 +15,7 @@ func serviceBugs() []Bug {
 		{
 			Name:     "retry-without-session",
 			Rule:     "Client.MayRetry",
-			Violates: "Linearizability",
+			Violates: property.Linearizability,
 			Summary:  "A client retries a write because the response was lost, and the write takes effect twice.",
 			apply: func(c *raftsim.Config) {
 				c.Rules.Client.MayRetry = func(kv.Request, linearize.Outcome) bool { return true }
@@ -23,7 +24,7 @@ func serviceBugs() []Bug {
 		{
 			Name:     "deposed-revokes-lease",
 			Rule:     "Replica.MayExpire",
-			Violates: "LeaseIsKept",
+			Violates: property.LeaseIsKept,
 			Summary: "A deposed leader expires leases using its own timers, even though clients have renewed them " +
 				"with the new leader.",
 			apply: func(c *raftsim.Config) {
@@ -33,7 +34,7 @@ func serviceBugs() []Bug {
 		{
 			Name:     "lock-without-fencing",
 			Rule:     "Lock.Fenced",
-			Violates: "Fencing",
+			Violates: property.Fencing,
 			Summary: "A lock holder pauses until its lease expires. When it resumes, it overwrites the next " +
 				"holder's write.",
 			Note: "No member is at fault, since a lock alone can't prevent this. With a fencing token, the " +
@@ -43,7 +44,7 @@ func serviceBugs() []Bug {
 		{
 			Name:     "progress-overtakes",
 			Rule:     "Watch.MayReportProgress",
-			Violates: "WatchIsComplete",
+			Violates: property.WatchIsComplete,
 			Summary:  "A progress notification arrives before the events it reports as sent.",
 			apply: func(c *raftsim.Config) {
 				c.Rules.Watch.MayReportProgress = func(_ bool, start, current kv.Revision) bool {
@@ -54,7 +55,7 @@ func serviceBugs() []Bug {
 		{
 			Name:     "watch-gap-on-compact",
 			Rule:     "Watch.IsCompacted",
-			Violates: "WatchIsComplete",
+			Violates: property.WatchIsComplete,
 			Summary: "A watcher that falls behind a compaction continues with the remaining events and never " +
 				"learns that it missed some.",
 			apply: func(c *raftsim.Config) {

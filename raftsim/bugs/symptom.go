@@ -1,6 +1,10 @@
 package bugs
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/castaway-kv/castaway/internal/property"
+)
 
 // Symptom is a kind of harm, by which the lists of known bugs are grouped.
 type Symptom struct {
@@ -12,14 +16,14 @@ type Symptom struct {
 // Symptoms returns the groups of known bugs. Each bug is in exactly one of them.
 func Symptoms() []Symptom {
 	return []Symptom{
-		{"Two leaders in one term", []string{"ElectionSafety"}},
-		{"Committed writes are lost", []string{"LeaderCompleteness", "CommittedIsDurable"}},
+		{"Two leaders in one term", []string{property.ElectionSafety}},
+		{"Committed writes are lost", []string{property.LeaderCompleteness, property.CommittedIsDurable}},
 		{
 			"A member or the whole cluster is stuck",
-			[]string{"Liveness", "Stability", "SyncedIsKept", "ToleranceIsKept"},
+			[]string{property.Liveness, property.Stability, property.SyncedIsKept, property.ToleranceIsKept},
 		},
-		{"Members disagree", []string{"LogMatching", "StateMachineSafety"}},
-		{"Clients get wrong responses", []string{"Linearizability", "LeaseIsKept", "Fencing", "WatchIsComplete"}},
+		{"Members disagree", []string{property.LogMatching, property.StateMachineSafety}},
+		{"Clients get wrong responses", []string{property.Linearizability, property.LeaseIsKept, property.Fencing, property.WatchIsComplete}},
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/castaway-kv/castaway/internal/property"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raftsim"
@@ -305,9 +306,9 @@ func Invariants(w *raftsim.World) []InvariantResult {
 // Properties of locks and leases, which every run must have.
 const (
 	// LockOwnership: no two clients hold a lock with the same token.
-	LockOwnership linearize.PropertyName = "LockOwnership"
+	LockOwnership linearize.PropertyName = property.LockOwnership
 	// LeaseIsKept: no lease expires before its TTL has passed since the last acknowledged keep-alive.
-	LeaseIsKept linearize.PropertyName = "LeaseIsKept"
+	LeaseIsKept linearize.PropertyName = property.LeaseIsKept
 )
 
 // hasClockFault reports whether w's schedule has a clock jump or rate change, so that leases need not last for their

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/castaway-kv/castaway/internal/english"
+	"github.com/castaway-kv/castaway/internal/property"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/linearize/crosscheck"
 	"github.com/castaway-kv/castaway/linearize/guarantee"
@@ -19,11 +20,11 @@ const (
 	// Safety stands for all of the cluster's properties except those of liveness, as long as none is violated.
 	Safety = "Safety"
 	// CheckersAgree requires that our linearizability checker and porcupine never reach opposite verdicts.
-	CheckersAgree = "CheckersAgree"
+	CheckersAgree = property.CheckersAgree
 )
 
 // Liveness is the property that the action "settle" checks.
-const Liveness = "Liveness"
+const Liveness = property.Liveness
 
 // StoppedAtViolation is the reason why other properties weren't checked to the end of a run that has failed.
 const StoppedAtViolation = "checking stopped at the first violation"

@@ -10,7 +10,7 @@ import (
 
 // Properties lists the names of all properties that can be violated, and no others.
 func TestProperties(t *testing.T) {
-	call := regexp.MustCompile(`(?:newViolation|newViolationAt|violate)\((?:\d+, )?"(\w+)"`)
+	call := regexp.MustCompile(`(?:newViolation|newViolationAt|violate)\((?:\d+, )?property\.(\w+)`)
 	var named []string
 	for _, pattern := range []string{"../*.go", "../internal/*/*.go", "../../raft/*.go"} {
 		files, err := filepath.Glob(pattern)

@@ -45,13 +45,14 @@ func parseClientStatement(r *parser) (string, error) {
 		}
 	}
 
-	settings, err := parseSettings(r, "setting of a client", acceptedSettings(&client))
+	settings, err := readSettings(r, "setting of a client", acceptedSettings(&client))
 	if err != nil {
 		return "", err
 	}
 
-	text := joinWords(joinWords(names...), formatWorkload(kind.keyword, args, &client), settings)
-	return text, r.sc.addClients(names, client)
+	head := joinWords(joinWords(names...), formatWorkload(kind.keyword, args, &client))
+	r.line.parts = parts{head: head, settings: settings, clients: names}
+	return r.line.parts.String(), r.sc.addClients(names, client)
 }
 
 // parseClientNames reads the names of new clients, and the workload keyword that ends them.

@@ -141,7 +141,7 @@ func ruleOptions(o *raft.Options) []ruleOption {
 const disableOptionPrefix = "no-"
 
 // parseRulesStatement reads the rest of a `rules` line: a preset of Raft options (etcd or paper), and overrides.
-func parseRulesStatement(r *parser) (text string, err error) {
+func parseRulesStatement(r *parser) (_ string, err error) {
 	if r.sc.rules, err = r.Choice("rules", rulesEtcd, rulesPaper); err != nil {
 		return "", err
 	}
@@ -171,13 +171,14 @@ func parseRulesStatement(r *parser) (text string, err error) {
 		}
 		*unset[name] = !off
 		delete(unset, name)
-		text += " " + word
+		r.line.parts.settings = append(r.line.parts.settings, namedText{name, word})
 	}
 
 	if options.LeaseRead && (!options.CheckQuorum || !options.Stickiness) {
 		return "", errors.New("lease-read needs check-quorum and stickiness")
 	}
-	return r.sc.rules + text, nil
+	r.line.parts.head = r.sc.rules
+	return r.line.parts.String(), nil
 }
 
 // sizeSetting returns a setting that stores a size such as 64KiB in field, in bytes.

@@ -6,13 +6,13 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/castaway-kv/castaway/internal/syntax"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // Draft is a scenario that's being edited. It doesn't have to be valid until [Draft.Parse] is called, so it can lack a
 // client that its actions use, for example. Its methods return edited copies and never modify the original.
+// It serves Castaway's own tools, and is not a supported API.
 //
 // A comment above a statement moves and disappears with that statement. Comments on `run`, above it, or at the end of
 // the file aren't kept.
@@ -205,33 +205,28 @@ func (d Draft) WithSetting(st Statement) Draft {
 // WithoutSetting returns d without the setting or rule that st sets, whatever its value.
 func (d Draft) WithoutSetting(st Statement) Draft { return d.Without(st.setsSameAs) }
 
-// args returns the arguments of the setting with the given keyword, or "" if d lacks that setting.
-func (d Draft) args(keyword string) string {
-	i := slices.IndexFunc(d.Setup, func(st Statement) bool { return st.Keyword == keyword })
-	if i < 0 {
-		return ""
+// setting returns the statement in d.Setup that sets the same as standard, or else standard.
+func (d Draft) setting(standard Statement) Statement {
+	if i := slices.IndexFunc(d.Setup, standard.setsSameAs); i >= 0 {
+		return d.Setup[i]
 	}
-	return d.Setup[i].args
+	return standard
 }
 
 // WithOption returns d with an option of the `rules` statement, such as "pre-vote", turned on or off.
 func (d Draft) WithOption(name string, isOn bool) Draft {
-	words := slices.DeleteFunc(strings.Fields(cmp.Or(d.args("rules"), rulesEtcd)), func(word string) bool {
-		return strings.TrimPrefix(word, disableOptionPrefix) == name
-	})
+	option := namedText{name, name}
 	if !isOn {
-		name = disableOptionPrefix + name
+		option.text = disableOptionPrefix + name
 	}
-	return d.WithSetting(Statement{Keyword: "rules", args: joinWords(append(words, name)...)})
+	rules := d.setting(NewStatement("rules " + rulesEtcd))
+	return d.WithSetting(rules.replaceSettings([]string{name}, option).WithComment(""))
 }
 
 // Timing returns the values of the `timing` statement, with defaults for any that it omits.
 func (d Draft) Timing() raftsim.Timing {
-	config := raftsim.DefaultConfig(defaultMembers)
-	words, _, _ := syntax.Split(d.args("timing"))
-	// Only NewStatement can make an invalid statement, and Parse will report it.
-	_, _ = parseSettings(newParser(nil, words, 0), "setting", clusterSettings("timing", &config))
-	return config.Timing
+	standard := raftsim.DefaultConfig(defaultMembers).Timing
+	return *cmp.Or(d.setting(Statement{Keyword: "timing"}).parts.timing, &standard)
 }
 
 // WithTiming returns d with a `timing` statement that sets the given values.
@@ -240,5 +235,5 @@ func (d Draft) WithTiming(timing raftsim.Timing) Draft {
 	defaults.Timing.Election = unit.Range{} // always write it, because the statement can't be empty
 	changed := formatChanged(clusterSettings("timing", &defaults),
 		clusterSettings("timing", &raftsim.Config{Timing: timing}))
-	return d.WithSetting(Statement{Keyword: "timing", args: changed})
+	return d.WithSetting(Statement{Keyword: "timing", args: changed, parts: parts{timing: &timing}})
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/castaway-kv/castaway/internal/property"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/linearize/guarantee"
 	"github.com/castaway-kv/castaway/raftsim"
@@ -97,29 +98,23 @@ func (r *Result) checkProperty(property string) finding {
 	return found(explanation, !isViolated)
 }
 
-// propertiesOfLeaders are those that only a run with a leader can violate.
-var propertiesOfLeaders = []string{
-	"ElectionSafety", "LogMatching", "LeaderCompleteness", "StateMachineSafety", "LeaderAppendOnly",
-	"CommittedLogAppendOnly", "CommittedIsDurable",
-}
-
 // whyUnchecked says why the run can't show that linearizability or a property of the cluster holds, or returns "".
-func (r *Result) whyUnchecked(property string) string {
+func (r *Result) whyUnchecked(name string) string {
 	config := r.World.Config()
 	switch {
-	case property == check.Linearizability && r.Verdict.Coverage().IsEmpty():
+	case name == check.Linearizability && r.Verdict.Coverage().IsEmpty():
 		return linearize.NothingToCheck
-	case property == check.Linearizability && r.Verdict.Result == linearize.Undecided:
+	case name == check.Linearizability && r.Verdict.Result == linearize.Undecided:
 		return "the verdict is undecided"
-	case property == "Liveness" && r.SettledAt == 0:
+	case name == property.Liveness && r.SettledAt == 0:
 		return cmp.Or(r.facts.WhyUnsettled(), "there was no settle")
-	case property == "Progress" && config.MaxSteps == 0:
+	case name == property.Progress && config.MaxSteps == 0:
 		return "the scenario does not set max-steps"
-	case property == "Responsiveness" && !r.World.Inspector().HasCheckedResponse():
+	case name == property.Responsiveness && !r.World.Inspector().HasCheckedResponse():
 		return "it needs a request that is answered before any fault, and a network that loses nothing"
-	case r.Elections == 0 && slices.Contains(propertiesOfLeaders, property):
+	case r.Elections == 0 && property.Named(name).NeedsLeader:
 		return "no member won an election"
-	case check.IsMemberInvariant(property) && config.SkipInvariants:
+	case check.IsMemberInvariant(name) && config.SkipInvariants:
 		return "a bug or a rule turns the members' own checks off"
 	}
 	return ""
@@ -170,7 +165,7 @@ func (r *Result) findViolation(property string) (string, bool) {
 
 // checkSettled checks `expect settled`: the cluster recovered in the time that the `settle` action allowed.
 func checkSettled(r *Result) finding {
-	f := r.checkProperty("Liveness")
+	f := r.checkProperty(property.Liveness)
 	switch f.result {
 	case linearize.Holds:
 		f.actual = fmt.Sprintf("at %v", r.SettledAt)

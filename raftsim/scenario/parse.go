@@ -156,6 +156,7 @@ type line struct {
 	kind          *statementKind
 	args          []syntax.Word
 	canonicalArgs string
+	parts         parts
 	comment       string
 	// at is the time of an `at` line, and scheduled its action, if it has one. A saved run can have very many
 	// actions, so they are formatted on demand instead of into canonicalArgs.

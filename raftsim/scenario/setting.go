@@ -5,6 +5,7 @@ import (
 	"math"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/castaway-kv/castaway/internal/syntax"
 	"github.com/castaway-kv/castaway/kv"
@@ -79,29 +80,31 @@ func settingNames(settings []setting) []string {
 	return namesOf(settings, func(x setting) string { return x.name })
 }
 
-// parseSettings reads the rest of the line as settings, each at most once, and returns them in canonical form. kind is
-// what errors call a setting.
+// parseSettings is like readSettings, but returns one text.
 func parseSettings(r *parser, kind string, settings []setting) (string, error) {
-	var words []string
+	read, err := readSettings(r, kind, settings)
+	return strings.TrimSpace(parts{settings: read}.String()), err
+}
+
+// readSettings reads the rest of the line as settings, each at most once. kind is what errors call a setting.
+func readSettings(r *parser, kind string, settings []setting) (read []namedText, _ error) {
 	names := settingNames(settings)
-	seen := map[string]bool{}
 	for !r.Done() {
 		name, err := r.Choice(kind, names...)
 		if err != nil {
-			return "", err
+			return nil, err
 		}
-		if seen[name] {
-			return "", fmt.Errorf("%s is given twice", name)
+		if slices.ContainsFunc(read, func(s namedText) bool { return s.name == name }) {
+			return nil, fmt.Errorf("%s is given twice", name)
 		}
-		seen[name] = true
 
 		value, err := settings[slices.Index(names, name)].parse(r)
 		if err != nil {
-			return "", inKeyword(name, err)
+			return nil, inKeyword(name, err)
 		}
-		words = append(words, joinWords(name, value))
+		read = append(read, namedText{name, joinWords(name, value)})
 	}
-	return joinWords(words...), nil
+	return read, nil
 }
 
 // formatChanged formats the settings whose values differ from those at the same index of defaults.

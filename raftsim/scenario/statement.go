@@ -9,12 +9,13 @@ import (
 	"strings"
 
 	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // Statement is one parsed line of a scenario. Treat every field but Comment as read-only: to change a statement, make
-// a new one.
+// a new one. Like [Draft], it is not a supported API.
 type Statement struct {
 	// Keyword is the line's first word, such as "members" or "at". It's empty for a blank line, a comment, or an Input.
 	Keyword string
@@ -29,9 +30,23 @@ type Statement struct {
 
 	// args is what follows the keyword and the time, in canonical form.
 	args string
+	// parts is what the parser has read from args.
+	parts parts
 	// above holds the comments and blank lines that a Draft keeps with this statement.
 	above []Statement
 }
+
+// parts holds the values of the statements that a Draft can edit in part: `client`, `rules`, and `timing`.
+type parts struct {
+	// head is the text before the settings: the names and the workload of clients, or the preset of `rules`.
+	head     string
+	settings []namedText
+	clients  []string
+	timing   *raftsim.Timing
+}
+
+// namedText is a setting in canonical form, such as "rounds 3" or "no-pre-vote", with its name.
+type namedText struct{ name, text string }
 
 // Comments that have a special meaning in the lab. The simulator ignores them like any other comment.
 const (
@@ -103,7 +118,10 @@ func (s *Scenario) statement(i int) Statement {
 		name := l.args[2].Text
 		st = Statement{Keyword: "at", At: l.at, Mark: name, args: "mark " + kv.Quote(name)}
 	default:
-		st = Statement{Keyword: l.kind.keyword, args: l.canonicalArgs}
+		st = Statement{Keyword: l.kind.keyword, args: l.canonicalArgs, parts: l.parts}
+		if l.is("timing") {
+			st.parts.timing = new(s.config.Timing)
+		}
 	}
 	st.Comment = comment
 	return st
@@ -112,10 +130,15 @@ func (s *Scenario) statement(i int) Statement {
 // Has reports whether s contains a statement with the given keyword.
 func (s *Scenario) Has(keyword string) bool { return s.findLine(keyword) >= 0 }
 
-// NewStatement returns a statement that has no time, such as "seed 7" or "hint 'Crash S1.'". The text isn't checked
-// until [Draft.Parse].
+// NewStatement returns a statement that has no time, such as "seed 7" or "hint 'Crash S1.'". An error in it isn't
+// reported until [Draft.Parse].
 func NewStatement(text string) Statement {
 	keyword, args, _ := strings.Cut(text, " ")
+	if keyword == "client" || keyword == "rules" || keyword == "timing" {
+		if s, err := Parse(versionLine + "\n" + text + "\nrun 1s"); err == nil {
+			return s.statement(1)
+		}
+	}
 	return Statement{Keyword: keyword, args: args}
 }
 
@@ -228,22 +251,21 @@ func (st Statement) IsExpectation() bool { return st.Keyword == "expect" }
 func (st Statement) ExpectsVerdict() bool { return st.IsExpectation() && isAboutVerdict(st.subject()) }
 
 // Declares reports whether the line declares the named client.
-func (st Statement) Declares(client string) bool {
-	if st.Keyword != "client" {
-		return false
-	}
-	words := strings.Fields(st.args)
-	workload := slices.IndexFunc(words, func(word string) bool { return findClientKind(word) != nil })
-	return slices.Contains(words[:max(0, workload)], client)
-}
-
-// workloadLimit matches a setting that makes a client stop, in canonical form.
-var workloadLimit = regexp.MustCompile(` (requests|rounds) \d+`)
+func (st Statement) Declares(client string) bool { return slices.Contains(st.parts.clients, client) }
 
 // WithoutLimit returns a `client` statement without the setting that stops its workload, if it has one.
-func (st Statement) WithoutLimit() Statement {
-	st.args = workloadLimit.ReplaceAllString(st.args, "")
+func (st Statement) WithoutLimit() Statement { return st.replaceSettings([]string{"requests", "rounds"}) }
+
+// replaceSettings returns a `client` or `rules` statement with the added settings in place of the named ones.
+func (st Statement) replaceSettings(names []string, added ...namedText) Statement {
+	isNamed := func(s namedText) bool { return slices.Contains(names, s.name) }
+	st.parts.settings = append(slices.DeleteFunc(slices.Clone(st.parts.settings), isNamed), added...)
+	st.args = st.parts.String()
 	return st
+}
+
+func (p parts) String() string {
+	return joinWords(p.head, joinWords(namesOf(p.settings, func(s namedText) string { return s.text })...))
 }
 
 // Shortenings yields the settings that result from deleting up to three consecutive words after the keyword, most of

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strconv"
 
+	"github.com/castaway-kv/castaway/internal/property"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raftsim"
@@ -132,7 +133,7 @@ func (b *Bank) Validate() error {
 func (b *Bank) String() string { return fmt.Sprintf("bank: %d transfers done", b.completed) }
 
 // BankKeepsMoney is the invariant that a read of all accounts finds every one and that they sum to the initial total.
-const BankKeepsMoney linearize.PropertyName = "BankKeepsMoney"
+const BankKeepsMoney linearize.PropertyName = property.BankKeepsMoney
 
 // Invariant returns the check that transfers never change the total balance. It implements raftsim.CheckedWorkload.
 func (b *Bank) Invariant() raftsim.Invariant {

@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/castaway-kv/castaway/internal/property"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raftsim"
@@ -178,7 +179,7 @@ func (l *Lock) String() string {
 
 // Fencing is the invariant that no earlier holder writes to the protected resource once another client has acquired
 // the lock.
-const Fencing linearize.PropertyName = "Fencing"
+const Fencing linearize.PropertyName = property.Fencing
 
 // Invariant returns the check that no former lock holder writes to the resource. If l.Fenced is unset, it returns the
 // zero Invariant, which checks nothing.

@@ -11,10 +11,13 @@ import (
 	"github.com/castaway-kv/castaway/replica"
 )
 
+// noOp is the label of an entry that has no command.
+var noOp = newLabel("no-op")
+
 // FormatEntry returns the label of a log entry, and its full description.
 func FormatEntry(e *raft.Entry) (label Label, detail string) {
 	if e.Kind == raft.NoOp {
-		return newLabel("no-op"), fmt.Sprintf("the empty entry that a leader appends at the start of term %d", e.Term)
+		return noOp, fmt.Sprintf("the empty entry that a leader appends at the start of term %d", e.Term)
 	}
 
 	if e.Kind == raft.ConfigChange {
@@ -30,7 +33,7 @@ func FormatEntry(e *raft.Entry) (label Label, detail string) {
 		return newLabel("?"), err.Error()
 	}
 	if r, ok := in.Request.(kv.LeaseRevokeRequest); ok && r.ID == 0 {
-		return newLabel("no-op"), "a request that changes nothing but shows that the leader can commit"
+		return noOp, "a request that changes nothing but shows that the leader can commit"
 	} else if ok && in.Ticket == 0 {
 		return newLabel("expire"), fmt.Sprintf("lease %v has expired", r.ID)
 	}

@@ -73,6 +73,8 @@ type Entry struct {
 	ShortLabel string `json:"shortLabel"`
 	// Detail describes the entry's command without abbreviation.
 	Detail string `json:"detail"`
+	// IsNoOp is set if the entry has no command, such as a leader's first one.
+	IsNoOp bool `json:"isNoOp,omitempty"`
 	// Configuration is set if the entry changes the cluster's members.
 	Configuration *Configuration `json:"configuration,omitempty"`
 	// Unchanged is set for a committed request that wrote nothing, because of an error or a failed comparison.

@@ -15,6 +15,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/castaway-kv/castaway/internal/property"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
@@ -138,7 +139,7 @@ func replay(sc *scenario.Scenario, afterStep func(*raftsim.World)) (*raftsim.Wor
 func objection(run *scenario.Scenario, w *raftsim.World, goal int) string {
 	g := run.Goals()[goal]
 	needsViolation := g.Requires("violated") || g.Requires("property-violated")
-	if v := w.Violation(); needsViolation && v != nil && v.Property == "Liveness" {
+	if v := w.Violation(); needsViolation && v != nil && v.Property == property.Liveness {
 		// The student chooses the deadline, and could put it between the recovery times with and without the bug.
 		if !g.Requires("violated " + v.Property) {
 			return "the cluster only missed a recovery deadline: make it violate a safety property"

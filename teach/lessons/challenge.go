@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/castaway-kv/castaway/internal/property"
 	"github.com/castaway-kv/castaway/examples"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raftsim/bugs"
@@ -31,7 +32,7 @@ func Challenge(bug string) (*scenario.Scenario, error) {
 
 func buildChallenge(b *bugs.Bug) (*scenario.Scenario, error) {
 	switch {
-	case !slices.Contains(check.Properties(), b.Violates) || b.Violates == "Liveness":
+	case !slices.Contains(check.Properties(), b.Violates) || b.Violates == property.Liveness:
 		return nil, fmt.Errorf("%s is not checked after each event", b.Violates)
 	case b.BeyondModel:
 		return nil, errors.New("it is a fault that no cluster can survive, rather than a broken rule")

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"sort"
 
+	"github.com/castaway-kv/castaway/internal/property"
 	"github.com/castaway-kv/castaway/fuzz"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
@@ -26,7 +27,7 @@ type Evaluation struct {
 // That can always save a stopped cluster, so there it is the first after the faults have ended, or else the very first.
 func (v *Verdict) Culprit() Evaluation {
 	all, _ := v.replay(math.MaxInt)
-	if v.Outcome.Property != "Liveness" {
+	if v.Outcome.Property != property.Liveness {
 		// The run passes with none of them and fails with all, so bisection ends at one that makes the difference.
 		return all[sort.Search(len(all)-1, func(i int) bool {
 			_, violated := v.replay(i + 1)

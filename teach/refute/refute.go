@@ -20,6 +20,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/castaway-kv/castaway/internal/property"
 	"github.com/castaway-kv/castaway/examples"
 	"github.com/castaway-kv/castaway/fuzz"
 	"github.com/castaway-kv/castaway/fuzz/generate"
@@ -144,7 +145,7 @@ func (v *Verdict) addCounterexample(c *fuzz.Case, stop func() bool) (hasHarm boo
 		v.Counterexample = c
 		v.Outcome = o
 	}
-	if o.Property == "Liveness" {
+	if o.Property == property.Liveness {
 		return false
 	}
 

@@ -149,7 +149,7 @@ func resultDirectory(r *runner) (string, error) {
 	h := sha256.New()
 	_, _ = fmt.Fprint(h, *seed, *limit, *tests)
 	var err error
-	for _, top := range []string{"raft", "replica", "kv", "linearize", "raftsim", "fuzz", "internal", "tools/mutate"} {
+	for top := range strings.FieldsSeq("raft replica kv linearize raftsim report fuzz internal tools/mutate") {
 		err = errors.Join(err, filepath.WalkDir(top, func(name string, _ fs.DirEntry, err error) error {
 			text, _ := os.ReadFile(name) // a directory has none
 			h.Write(text)

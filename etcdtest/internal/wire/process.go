@@ -4,8 +4,8 @@ package wire
 // other processes too. Run can't know whether a failure is due to that. So the test fails anyway, and the report says
 // what was observed.
 
-// Imitation is what a child knows about those limits in its run so far.
-type Imitation struct {
+// SideEffects is what a child has observed of those differences in its run so far.
+type SideEffects struct {
 	// HasCrashed is set if a process is dead at a failure, and HasRestarted once the next one is due.
 	HasCrashed, HasRestarted bool
 	// FailedToStart is set if main has not returned, but ended before its first request. After a restart, that is due

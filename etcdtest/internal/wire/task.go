@@ -29,8 +29,8 @@ type Task struct {
 	Kinds *faults.Set
 	// Schedules, unless it is empty, replaces the seed.
 	Schedules []explore.Schedule
-	// Excuses describe the failures that the test accepts. With ShowsAccepted, the parent reports them anyway.
-	Excuses       []Excuse
+	// Accepted describes the failures that the test accepts. With ShowsAccepted, the parent reports them anyway.
+	Accepted      []AcceptedFailure
 	ShowsAccepted bool `json:"-"`
 	// Describe records the steps of schedules, or the lines of more watches of a seed.
 	Describe bool
@@ -80,7 +80,7 @@ type Record struct {
 	StepsUntilFailure steps.List      `json:",omitempty"`
 	Trace             *explore.Trace  `json:",omitempty"`
 	Aimed             *aim.Trace      `json:",omitempty"`
-	Imitation         *Imitation      `json:",omitempty"`
+	SideEffects       *SideEffects    `json:",omitempty"`
 	DeadMutexWait     string          `json:",omitempty"`
 	// Hazards are sent early in case there won't be a Result. Warnings are the hazards to mention if the run passes.
 	Hazards, Warnings []steps.Hazard `json:",omitempty"`

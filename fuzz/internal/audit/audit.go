@@ -7,6 +7,7 @@ import (
 	"reflect"
 	"slices"
 
+	"github.com/castaway-kv/castaway/internal/property"
 	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/machine"
@@ -16,7 +17,7 @@ import (
 )
 
 // StoreIsConsistent is the property that Check checks.
-const StoreIsConsistent linearize.PropertyName = "StoreIsConsistent"
+const StoreIsConsistent linearize.PropertyName = property.StoreIsConsistent
 
 // maxRequests is how many of a run's first requests are replayed.
 const maxRequests = 300

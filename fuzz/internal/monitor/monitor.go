@@ -5,18 +5,19 @@ import (
 	"slices"
 	"time"
 
+	"github.com/castaway-kv/castaway/internal/property"
 	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/replica"
 )
 
-// The properties; check.Meaning explains them.
+// Short names for the properties that the monitor checks.
 const (
-	timers     = "TimersAreKept"
-	messages   = "MessagesAreHandled"
-	limits     = "LimitsAreKept"
-	durability = "AcksAreDurable"
-	requests   = "RequestsAreHandled"
+	timers     = property.TimersAreKept
+	messages   = property.MessagesAreHandled
+	limits     = property.LimitsAreKept
+	durability = property.AcksAreDurable
+	requests   = property.RequestsAreHandled
 )
 
 // monitor implements replica.Monitor.

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/castaway-kv/castaway/internal/property"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/auth"
 	"github.com/castaway-kv/castaway/linearize"
@@ -178,7 +179,7 @@ func (c *Checker) check(e *trace.Event, x *call, err error) {
 // fail records a violation and ends the check.
 func (c *Checker) fail(reason string) {
 	c.Violated = &linearize.Property{
-		Name: "PermissionsAreEnforced", Result: linearize.Violated, Checked: 1, Reason: reason,
+		Name: property.PermissionsAreEnforced, Result: linearize.Violated, Checked: 1, Reason: reason,
 	}
 	c.ended = true
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/castaway-kv/castaway/internal/cow"
+	"github.com/castaway-kv/castaway/internal/property"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/replica"
@@ -154,7 +155,7 @@ func (c *Checker) RoleChanged(id raft.ID, role raft.Role, term raft.Term) *trace
 
 	// The fault model does not limit what an abandoned member may lose, so its term can fall.
 	if term < m.acked.term && !m.abandoned {
-		return newViolation("MonotonicTerm", id,
+		return newViolation(property.MonotonicTerm, id,
 			"%s is in term %d but has sent messages in term %d", raft.Name(id), term, m.acked.term)
 	}
 	return nil
@@ -170,7 +171,7 @@ func (c *Checker) Elected(id raft.ID) *trace.Violation {
 	if !found {
 		c.leaders = slices.Insert(c.leaders, i, termLeader{term, id})
 	} else if other := c.leaders[i].leader; other != id {
-		v := newViolation("ElectionSafety", id, "%s and %s both lead term %d", raft.Name(other), raft.Name(id), term)
+		v := newViolation(property.ElectionSafety, id, "%s and %s both lead term %d", raft.Name(other), raft.Name(id), term)
 		v.Members = append(v.Members, other)
 		return v
 	}
@@ -185,7 +186,7 @@ func (c *Checker) checkLeaderCompleteness(id raft.ID) *trace.Violation {
 	if term <= c.commitTerm || c.HasCommitted(id, last) {
 		return nil
 	}
-	return newViolationAt("LeaderCompleteness", id, c.firstMissing(id),
+	return newViolationAt(property.LeaderCompleteness, id, c.firstMissing(id),
 		"%s leads term %d, but its log lacks an entry that was committed, at or before index %d",
 		raft.Name(id), term, last)
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/castaway-kv/castaway/internal/property"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/replica"
@@ -87,7 +88,7 @@ func CheckCleanRecovery(id raft.ID, report *replica.OpenReport, err error) *trac
 	default:
 		return nil
 	}
-	return newViolation("SyncedIsKept", id, "%s's disk never had a fault, but %s", raft.Name(id), problem)
+	return newViolation(property.SyncedIsKept, id, "%s's disk never had a fault, but %s", raft.Name(id), problem)
 }
 
 // HasLostState reports whether n, the Raft node recovered from member id's disk, lacks an acknowledged term, vote or

@@ -6,6 +6,7 @@ import (
 	"sort"
 
 	"github.com/castaway-kv/castaway/internal/cow"
+	"github.com/castaway-kv/castaway/internal/property"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/raftsim/unit"
@@ -121,7 +122,7 @@ func (c *Checker) LogChanged(id raft.ID, n replica.Core, firstWritten raft.Index
 	log := &m.log
 	if firstWritten > 0 {
 		if firstWritten <= log.lastIndex() && m.role == raft.Leader && n.Role() == raft.Leader {
-			v = newViolationAt("LeaderAppendOnly", id, firstWritten,
+			v = newViolationAt(property.LeaderAppendOnly, id, firstWritten,
 				"%s leads term %d and replaces index %d of its own log", raft.Name(id), m.term, firstWritten)
 		}
 		log.digests.Truncate(int(max(firstWritten-1, log.base) - log.base))
@@ -158,7 +159,7 @@ func (c *Checker) extendChain(id raft.ID, chain *hashChain, n replica.Core) (v *
 		digest := e.Hash(c.digestAt(chain, i-1))
 		chain.digests.Append(digest)
 		if !c.recordDigest(i, e.Term, digest) && v == nil {
-			v = newViolationAt("LogMatching", id, i,
+			v = newViolationAt(property.LogMatching, id, i,
 				"the log of %s shares index %d of term %d with an earlier log, "+
 					"but differs from it at or before that index",
 				raft.Name(id), i, e.Term)
@@ -197,7 +198,7 @@ func (c *Checker) AdvanceCommit(id raft.ID, n replica.Core, now unit.Time) (v *t
 	}
 
 	if !c.HasCommitted(id, before) {
-		v = newViolationAt("CommittedLogAppendOnly", id, c.firstMissing(id),
+		v = newViolationAt(property.CommittedLogAppendOnly, id, c.firstMissing(id),
 			"%s considers index %d committed, but its log differs from what was committed up to %d",
 			raft.Name(id), commit, before)
 	}
@@ -222,7 +223,7 @@ func (c *Checker) AdvanceCommit(id raft.ID, n replica.Core, now unit.Time) (v *t
 	}
 
 	if config := n.CommittedBy(); v == nil && !IsQuorum(holders, config) {
-		v = newViolationAt("CommittedIsDurable", id, commit,
+		v = newViolationAt(property.CommittedIsDurable, id, commit,
 			"%s considers index %d committed, but only %d of the %d voters have it on disk",
 			raft.Name(id), commit, len(holders), len(config.Voters))
 	}

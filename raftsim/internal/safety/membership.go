@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/castaway-kv/castaway/internal/property"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/replica"
@@ -27,7 +28,7 @@ func (c *Checker) ConfigCommitted(id raft.ID, config *raft.Configuration) *trace
 	}
 
 	if now < min(before, after) {
-		return newViolation("ToleranceIsKept", id,
+		return newViolation(property.ToleranceIsKept, id,
 			"the voters are now %s: the cluster survives %d failures during the change, but %d before and %d after it",
 			raft.Names(config.Voters), now, before, after)
 	}
@@ -37,7 +38,7 @@ func (c *Checker) ConfigCommitted(id raft.ID, config *raft.Configuration) *trace
 // StopsAsRemoved checks that member id, which has concluded from its log that it was removed, is no longer a member.
 func (c *Checker) StopsAsRemoved(id raft.ID) *trace.Violation {
 	if c.config.IsMember(id) {
-		return newViolation("Liveness", id, "%s stops as if it were removed, but it is still a member", raft.Name(id))
+		return newViolation(property.Liveness, id, "%s stops as if it were removed, but it is still a member", raft.Name(id))
 	}
 	return nil
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/castaway-kv/castaway/internal/mix"
+	"github.com/castaway-kv/castaway/internal/property"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/machine"
 	"github.com/castaway-kv/castaway/raft"
@@ -53,7 +54,7 @@ func (c *Checker) Applied(id raft.ID, a *replica.AppliedEntry) *trace.Violation 
 		// The result was unknown, because disaster recovery started from a snapshot that covers the entry.
 		c.applied.Set(i, h.Sum())
 	} else if first != h.Sum() && !c.storesMayDiffer {
-		return newViolationAt("StateMachineSafety", id, a.Position.Index,
+		return newViolationAt(property.StateMachineSafety, id, a.Position.Index,
 			"%s applied a different entry at index %d than another member, or got a different result",
 			raft.Name(id), a.Position.Index)
 	}
@@ -74,7 +75,7 @@ func (c *Checker) SnapshotSaved(id raft.ID, s *raft.Snapshot) *trace.Violation {
 	if !found {
 		c.snapshots = slices.Insert(c.snapshots, i, snapshotChecksum{index, s.Checksum})
 	} else if c.snapshots[i].checksum != s.Checksum && !c.storesMayDiffer {
-		return newViolationAt("StateMachineSafety", id, index,
+		return newViolationAt(property.StateMachineSafety, id, index,
 			"the state of %s after index %d differs from another member's", raft.Name(id), index)
 	}
 	return nil
@@ -90,7 +91,7 @@ func (c *Checker) SnapshotInstalled(id raft.ID, index raft.Index) *trace.Violati
 
 	m.log = hashChain{base: index}
 	if index > c.CommitIndex() {
-		return newViolationAt("StateMachineSafety", id, index,
+		return newViolationAt(property.StateMachineSafety, id, index,
 			"%s installs a snapshot up to index %d, which is not committed", raft.Name(id), index)
 	}
 	return nil
@@ -101,7 +102,7 @@ func (c *Checker) CorruptionReported(id raft.ID, byClient bool) *trace.Violation
 	if byClient || c.storesMayDiffer {
 		return nil
 	}
-	return newViolation("StateMachineSafety", id,
+	return newViolation(property.StateMachineSafety, id,
 		"%s raised the CORRUPT alarm, but no store was corrupted", raft.Name(id))
 }
 

@@ -76,6 +76,8 @@ export interface Entry {
   shortLabel: string;
   /** Detail describes the entry's command without abbreviation. */
   detail: string;
+  /** IsNoOp is set if the entry has no command, such as a leader's first one. */
+  isNoOp?: boolean;
   /** Configuration is set if the entry changes the cluster's members. */
   configuration?: Configuration;
   /** Unchanged is set for a committed request that wrote nothing, because of an error or a failed comparison. */

@@ -210,12 +210,12 @@ function rowsOf(player: Player): LogRow[] {
 }
 
 function rowOf({ id, name, role, commit, snapshotIndex, log }: Member): LogRow {
-  const entries = log.map(({ index, term, shortLabel, detail, unchanged = false }) => ({
+  const entries = log.map(({ index, term, shortLabel, detail, isNoOp, unchanged = false }) => ({
     index,
     term,
     unchanged,
     detail: `Term ${term}: ${detail}`,
-    label: shortLabel === "no-op" ? `term ${term}` : shortLabel,
+    label: isNoOp ? `term ${term}` : shortLabel,
   }));
   return { id, name, role, commit, snapshotIndex, log: entries };
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/castaway-kv/castaway/internal/property"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/linearize/guarantee"
 	"github.com/castaway-kv/castaway/raft"
@@ -16,12 +17,11 @@ import (
 	"github.com/castaway-kv/castaway/wasm/internal/lab/protocol"
 )
 
-// safetyProperties are the properties of the whole cluster, which are checked after every
-// event.
-var safetyProperties = []string{
-	"ElectionSafety", "LogMatching", "LeaderCompleteness", "StateMachineSafety", "LeaderAppendOnly",
-	"CommittedLogAppendOnly", "CommittedIsDurable", "ToleranceIsKept", "SyncedIsKept", "MonotonicTerm",
-}
+// safetyProperties are the properties of the whole cluster that are checked after every event. StateIsPossible is only
+// violated by a panic, which ends a run.
+var safetyProperties = slices.DeleteFunc(check.Properties(), func(name string) bool {
+	return check.IsMemberInvariant(name) || check.IsLiveness(name) || name == property.StateIsPossible
+})
 
 // buildVerdict converts v, the verdict on w's history up to logicalTime, for the UI. It reports knownViolation (if not
 // nil) instead if that is worse, since it may come from an invariant or from a check of a longer history.

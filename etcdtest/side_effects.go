@@ -10,25 +10,25 @@ import (
 	"github.com/castaway-kv/castaway/etcdtest/internal/wire"
 )
 
-// imitationLog sends each change to the parent at once, because a panic may follow. A nil log does nothing.
-type imitationLog struct {
+// sideEffectLog sends each change to the parent at once, because a panic may follow. A nil log does nothing.
+type sideEffectLog struct {
 	// watchesSessions is set while the test does not expect to lose a session.
 	watchesSessions atomic.Bool
 
 	mu    sync.Mutex
-	state wire.Imitation
+	state wire.SideEffects
 	// deadlines has a timer for the end of each lease, as its client sees it.
 	deadlines sync.Map
 }
 
-func (l *imitationLog) update(change func(*wire.Imitation)) {
+func (l *sideEffectLog) update(change func(*wire.SideEffects)) {
 	if l == nil {
 		return
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	change(&l.state)
-	wire.Protocol.Write(wire.Record{Imitation: &l.state})
+	wire.Protocol.Write(wire.Record{SideEffects: &l.state})
 }
 
 // firstRenewalTimeout returns how long a clientv3 with the given DialTimeout waits for the first renewal of a lease,
@@ -42,7 +42,7 @@ func firstRenewalTimeout(dialTimeout time.Duration) time.Duration {
 
 // expectRenewal counts the session of a lease as lost unless it is called again within the timeout, or x no longer
 // tries to renew anything by then.
-func (l *imitationLog) expectRenewal(x *client, id int64, timeout time.Duration) {
+func (l *sideEffectLog) expectRenewal(x *client, id int64, timeout time.Duration) {
 	if l == nil || !l.watchesSessions.Load() {
 		return
 	}
@@ -59,28 +59,28 @@ func (l *imitationLog) expectRenewal(x *client, id int64, timeout time.Duration)
 }
 
 // noteChosenFault tells l that the test injects faults of its own, which may be meant to end a session.
-func (l *imitationLog) noteChosenFault() {
+func (l *sideEffectLog) noteChosenFault() {
 	if l != nil {
 		l.watchesSessions.Store(false)
 	}
 }
 
-func (l *imitationLog) noteLostSession() {
+func (l *sideEffectLog) noteLostSession() {
 	const noticeTime = 2 * time.Second // clientv3 looks at its deadlines once per second
 	if l != nil && l.watchesSessions.Load() {
-		l.update(func(i *wire.Imitation) { i.LostSessions++ })
-		time.AfterFunc(noticeTime, func() { l.update(func(i *wire.Imitation) { i.LostSessions-- }) })
+		l.update(func(i *wire.SideEffects) { i.LostSessions++ })
+		time.AfterFunc(noticeTime, func() { l.update(func(i *wire.SideEffects) { i.LostSessions-- }) })
 	}
 }
 
-// examineDead sets imitation.Survivors and SkippedDefers.
+// examineDead sets sideEffects.Survivors and SkippedDefers.
 func (c *Cluster) examineDead() {
-	if c.imitation == nil || !c.hasDeadProcess() {
+	if c.sideEffects == nil || !c.hasDeadProcess() {
 		return
 	}
 
 	dead := process.DeadGoroutines()
-	c.imitation.update(func(i *wire.Imitation) {
+	c.sideEffects.update(func(i *wire.SideEffects) {
 		i.HasCrashed = true
 		i.Survivors = stall.TimerLoops(dead)
 		i.SkippedDefers = stall.PendingDefers(dead)
