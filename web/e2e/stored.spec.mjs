@@ -266,6 +266,16 @@ test.describe("0.3", () => {
   });
 });
 
+test("0.4: an erased answer stays erased, and its earlier version opens", async ({ page }) => {
+  await page.goto("inter-license.txt");
+  await page.evaluate((dump) => Object.assign(localStorage, dump), sample("0.4", "local-storage"));
+  await page.goto("lessons.html#rules&only=forget-vote");
+  await expect(page.getByRole("textbox")).toHaveValue("");
+  await page.getByText("Other saved answers (1)").click();
+  await page.locator(".version").click();
+  await expect(page.getByRole("textbox")).toHaveValue("true");
+});
+
 const inLab = (text) => has(".lab", text);
 
 /** What each link of 0.1 shows. */

@@ -356,6 +356,18 @@ test.describe("the lab", () => {
     await button(next.page, "Cancel").click();
     await button(next.page, "Edit variants").click();
     await expect(next.editor()).toHaveValue(text);
+    await expect(next.page.getByText("Saved variants (1)"), "the canceled edits are gone").toBeVisible();
+  });
+
+  test("Back from the front page returns to a changed question", async ({ p, page }) => {
+    await p.open("lab.html#q=failover");
+    await p.rest();
+    await p.type("put question 1");
+    await p.openFront();
+    await button(page, "Crash the leader").click();
+    await page.getByRole("link", { name: "Continue in the lab" }).waitFor();
+    await page.goBack();
+    await expect(p.story()).toContainText("put question 1");
   });
 
   test("full storage is reported, evicts nothing, and recovers after a discard", async ({ p, page }) => {
