@@ -61,5 +61,5 @@
 // Output.Wake says when the next timer expires. There is no randomness: election timeouts come from
 // Config.ElectionTimeout, a function of member, term and attempt.
 //
-// [Raft, box by box]: https://github.com/castaway-kv/castaway/blob/main/docs/internals/raft.md
+// [Raft, box by box]: https://github.com/castaway-kv/castaway/blob/main/raft/README.md
 package raft

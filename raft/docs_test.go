@@ -11,9 +11,9 @@ import (
 	"testing"
 )
 
-// Every name in code font in docs/internals/raft.md exists, and every transcript is mentioned there.
+// Every name in code font in README.md exists, and every transcript is mentioned there.
 func TestDocumentationIsCurrent(t *testing.T) {
-	text, err := os.ReadFile("../docs/internals/raft.md")
+	text, err := os.ReadFile("README.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -27,7 +27,7 @@ func TestDocumentationIsCurrent(t *testing.T) {
 	for _, transcript := range transcripts {
 		known[filepath.Base(transcript)] = true
 		if !strings.Contains(string(text), "`"+filepath.Base(transcript)+"`") {
-			t.Errorf("docs/internals/raft.md does not mention %s", transcript)
+			t.Errorf("README.md does not mention %s", transcript)
 		}
 	}
 
@@ -38,7 +38,7 @@ func TestDocumentationIsCurrent(t *testing.T) {
 
 	for _, name := range named {
 		if name = strings.Trim(name, "`"); !known[name] {
-			t.Errorf("docs/internals/raft.md names %s, which does not exist", name)
+			t.Errorf("README.md names %s, which does not exist", name)
 		}
 	}
 }

@@ -1,5 +1,5 @@
 # Pushing a tag publishes a release. Starting the workflow by hand is a dry run, which tests and builds the same files
-# but publishes nothing. Follow "Releasing" in CONTRIBUTING.md.
+# but publishes nothing. Follow "Releasing" in tools/README.md.
 name: Release
 
 on:
@@ -83,7 +83,7 @@ jobs:
       # Only an existing package can have a trusted publisher.
       - run: |
           if npm view castaway name 2>&1 | grep -qw E404; then
-            echo "::warning::The package isn't on npm yet. Publish this version by hand, as CONTRIBUTING.md describes."
+            echo "::warning::The package isn't on npm yet. Publish this version by hand, as tools/README.md describes."
           else
             npm publish ./castaway-*.tgz
           fi

@@ -4,5 +4,5 @@
 //
 // That such a scenario passes proves little: any change of timing can turn it into a run that never gets near its bug.
 // So each scenario comes with the edits that undo its fix, in undo_test.go, and must fail with them in a stated way.
-// CONTRIBUTING.md explains how to add or repair a scenario.
+// README.md explains how to add or repair a scenario.
 package regress

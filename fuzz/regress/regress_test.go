@@ -191,7 +191,7 @@ func TestFailsWithoutFix(t *testing.T) {
 		want := undos[name].failure
 		switch result := runEdited(t, program, name, text); {
 		case result == passed:
-			t.Error(`it no longer reaches its bug: repair it as "Regression scenarios" in CONTRIBUTING.md describes`)
+			t.Error(`it no longer reaches its bug: repair it as fuzz/regress/README.md describes`)
 		case !regexp.MustCompile("^(?s:" + want + ")").MatchString(result):
 			t.Errorf("it fails in another way than undo_test.go states:\n got %s\nwant %s", result, want)
 		}

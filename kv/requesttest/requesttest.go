@@ -54,7 +54,7 @@ func Samples(t testing.TB) []kv.Request {
 	}
 
 	if unset := UnsetFields(samples...); len(unset) > 0 {
-		t.Fatalf("no sample in kv/requesttest sets %v: see docs/internals/extending.md", unset)
+		t.Fatalf("no sample in kv/requesttest sets %v: see kv/README.md", unset)
 	}
 	return samples
 }

@@ -7,7 +7,7 @@ import (
 )
 
 // A link that somebody has shared still opens, and reproduces its run. No flag updates it; see "Formats that users keep"
-// in CONTRIBUTING.md. The test does not compare the result of String, which depends on Go's compressor.
+// in testdata/stored/README.md. The test does not compare the result of String, which depends on Go's compressor.
 func TestSavedLink(t *testing.T) {
 	const (
 		saved = "#s=2.YtdISS1LzdHkPDD9xSZGPf0DNWBG2DRGXTBj_r-DoQcuPlR-m3dEq-FYWz_jwbQbcmCZzisOi8GM_bPKy8EMtwmzeMCMi6LT3LGkTmPkREF6koBFOVqQG-oZFSvkJhZlQ2RSU6CRixbsuIMHEAAA__82VAhX"

@@ -7,7 +7,7 @@ import (
 )
 
 // savedScenarios lists frozen samples from testdata/stored. A new keyword needs a sample in the next release's folder.
-// No flag updates the hashes; see "Formats that users keep" in CONTRIBUTING.md.
+// No flag updates the hashes; see "Formats that users keep" in testdata/stored/README.md.
 var savedScenarios = []struct {
 	file string
 	hash uint64

@@ -117,7 +117,7 @@ func (l *lab) draftOf(text string) scenario.Draft {
 	return sc.Draft()
 }
 
-// With -update, this test completes a new question, as docs/internals/extending.md explains.
+// With -update, this test completes a new question, as examples/README.md explains.
 func TestQuestionFiles(t *testing.T) {
 	for name, text := range examples.Questions() {
 		withLab(t, func(l *lab) {
