@@ -37,6 +37,12 @@ const (
 )
 
 // Events with the same time run in this order: member starts, actions, everything else, timers.
+//
+// The lab saves each click as a timed action in a scenario, and replaying that scenario must produce the same run. A
+// timestamp can't place a click between two simultaneous events, so actions always run before other events in the same
+// nanosecond. Placing actions by event number wouldn't work, since any edit renumbers all later events.
+//
+// For a click, the lab picks the roundest time that's after the moment on screen and no later than the next event.
 const (
 	classStart = iota << sequenceBits
 	classAction

@@ -17,4 +17,15 @@
 // its work before it is called: a check.Incremental follows the run a few events behind. After that, the world's
 // records move to one spool, from which it can still read them, and its executed actions to another, as the lines of a
 // scenario. A spool becomes a temporary file beyond 4 MiB. It grows with all requests, responses and watch events.
+//
+// # The verdict of a long run
+//
+// When a response contradicts the log, the verdict depends on the size of the run's record. Up to 4 MiB, the ordinary
+// checkers examine the whole history and decide. Beyond that, the contradiction itself is reported as a bug, since the
+// log is the order in which the members executed the requests.
+//
+// Because a long run has no other checker to fall back on, check.Incremental must never give up for lack of data. It
+// keeps everything back to the oldest request in flight and rebuilds older revisions from the log. Running
+// kvcheck.Check at the end instead would require the whole file in memory, would miss problems with watches and stale
+// reads, and might not reach a verdict.
 package simserver

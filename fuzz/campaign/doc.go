@@ -17,4 +17,14 @@
 // restored from its [State] and corpus continues with exactly the runs that it would have generated anyway.
 //
 // The package does no I/O and starts no goroutines. Its callers decide when to step and where to save.
+//
+// # Why every run starts from the beginning
+//
+// When a run reaches new coverage, the fuzzer could clone it and continue from that point. We don't, because branching
+// finds no more bugs in the same CPU time, although our sample is too small to detect a gain of less than a third. A
+// run lasts only two simulated seconds, and a branch would still have to wait for the cluster to recover and have its
+// whole history checked.
+//
+// If runs branched, you also couldn't resume a fuzz campaign from just its run number and corpus. Branching might pay
+// off if runs get much longer or if we measure coverage by the members' state instead of by pairs of events.
 package campaign

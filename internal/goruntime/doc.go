@@ -32,4 +32,15 @@
 //
 // Only one bubble may run at a time. If a mutex that was locked inside is unlocked from outside while another goroutine
 // is in the queue, the runtime ends the process, as it does for a channel.
+//
+// The many libraries that hold a mutex during a request can stop the clock, and running their tests in real time would
+// take minutes and wouldn't be reproducible. So etcdtest rebuilds a test with this overlay, but only if a mutex stops
+// the clock or the user asks for it.
+//
+// The rebuild is slow the first time, since nearly every package depends on sync and has to be compiled again. If
+// testing/synctest ever supports mutexes, we should remove this workaround.
+//
+// Treating every wait for a mutex as idle would be simpler, but time would jump while a goroutine outside the bubble
+// holds one, and correct programs would miss their deadlines. Rewriting the source, as rafttest does, can't reach
+// dependencies, because Go refuses overlays in the module cache.
 package goruntime

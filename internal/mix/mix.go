@@ -2,6 +2,12 @@
 // finalizer of splitmix64 (Steele, Lea, Flood, "Fast Splittable Pseudorandom Number
 // Generators", 2014). It gives the same results on every architecture, and is fast in wasm,
 // which has no 128-bit multiplication.
+//
+// The simulator hashes every event and random choice, so the function must be fast, though it needn't resist deliberate
+// collisions. We'd reconsider if a collision occurred in practice. Records on disk use CRC-32C.
+//
+// hash/maphash won't do, because a run's hash must be the same on every architecture and Go version. With xxhash,
+// FNV-1a, or SHA-256, we'd have to encode each event as bytes, which would cost more than the hashing itself.
 package mix
 
 import "encoding/binary"

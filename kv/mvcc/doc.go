@@ -67,4 +67,15 @@
 // heads separately, and the keys only when one is added. So the cost of Clone does not depend on the size of the store,
 // and the first write after it takes a few microseconds. Writes to one store are invisible to the other. A Store must
 // be used by one goroutine at a time, but its clones are independent.
+//
+// # Why google/btree
+//
+// The store indexes keys with google/btree, a small library without dependencies that etcd used for years. Its
+// constant-time, copy-on-write Clone is what makes checkpoints, rewinding, and snapshots cheap. Since its repository is
+// archived, only kv/mvcc/index.go and internal/cow/map.go import it, which keeps it easy to replace.
+//
+// Other data structures fit less well. tidwall/btree can count the keys in a range, but so can google/btree if each
+// item holds a chunk of keys, and google/btree then writes and clones faster. A map with a sorted slice can't be cloned
+// cheaply, an immutable radix tree needs more memory and reads ranges more slowly, and our own B+ tree would be more
+// code to maintain.
 package mvcc

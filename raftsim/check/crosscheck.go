@@ -58,8 +58,8 @@ func HasCommandLog(v *Verdict) bool {
 // CommandCrossChecker returns a porcupine checker for the requests to w's Config.Machine.
 //
 // Its model is the user's state machine, restricted to the order of the log, because a search through all orders would
-// rarely finish for a machine such as a queue. The restriction can only reject an order, so a mistake in it can't make
-// a history pass.
+// rarely finish for a machine such as a queue, whose responses reveal the order of concurrent commands only much later.
+// The restriction can only reject an order, so a mistake in it can't make a history pass.
 func CommandCrossChecker(w *raftsim.World) *crosscheck.Checker {
 	c := commandChecker{history: w.History()}
 	c.collect(w, moment{math.MaxInt64, math.MaxInt64})

@@ -4,6 +4,11 @@
 //	go run github.com/castaway-kv/castaway/rafttest/grade submissions/*
 //
 // See https://github.com/castaway-kv/castaway/blob/main/docs/teach/grading.md.
+//
+// We use bubblewrap instead of Landlock. Namespaces cover files, every kind of socket, and leftover processes on any
+// current kernel, whereas Landlock's coverage depends on the kernel's version, and its library would be added to the
+// go.mod of everyone who uses Castaway. The price is that Ubuntu and most containers restrict user namespaces. Each
+// submission builds with its own copy of a build cache, because a shared one would have to be writable.
 package main
 
 import (

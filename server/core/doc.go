@@ -15,4 +15,14 @@
 // no quorum, so there is no Raft here, but the files are those of a cluster with one member.
 //
 // Work of several steps, such as a snapshot, is written as a task: a coroutine that waits for conditions and for jobs.
+//
+// # Why the node bypasses Raft
+//
+// server/core drives the state machine and the log's writer directly. Going through replica would add a fifth to a half
+// to the time of batched calls in a browser, and 73 kB to the download. The core still writes the records with which a
+// lone member would elect itself, so its files are a valid Raft log, and it shares replica's code for entries and
+// recovery.
+//
+// The core's longer jobs, such as a snapshot or an import, are coroutines instead of explicit states. They read like
+// blocking code, but only run inside the core's inputs, so they need no locks and tests can replay any interleaving.
 package core

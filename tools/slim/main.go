@@ -2,7 +2,13 @@
 // runtime needs only to print stack traces or that a loop can recreate, merges the data segments, and shortens the
 // code.
 //
-// docs/internals/decisions.md explains why we use it instead of an existing tool.
+// The engine is most of what a visitor downloads, and this makes the compressed engine about a quarter smaller. The
+// runtime's function lookup table is replaced with a loop that fills it in at startup, because the table would be a
+// quarter of the bytes that a browser unpacks for the npm store.
+//
+// Slimming has two costs: it depends on Go's internals, and an engine that crashes reports only its panic message.
+// Existing tools can't replace it, because the linker flags -s -w keep the stack trace tables, and wasm-opt sees them
+// as data. TinyGo has a different runtime, so we'd have to keep comparing its runs with Go's.
 //
 // It relies on the function table, runtime.moduledata, the data segments, and the code that the compiler generates for
 // calls, none of which Go keeps stable. With a Go release that isn't in internal/goruntime/versions.txt, slim prints a

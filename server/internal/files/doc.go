@@ -25,6 +25,14 @@
 // record, and each gap in the numbers begins a new volume. For reading, replica/wal searches the bytes of the files for
 // records. So no damage can make the library fail, and trimming the log means removing volumes.
 //
+// Deleting whole volumes is safe to repeat and to do in any order, whereas the library's TruncateFront removes the old
+// files before the new file's name is durable. The library also requires consecutive record numbers, but we leave a gap
+// after detecting lost records. The scan is the same function that the simulator uses, which is tested against every
+// truncation and bit flip.
+//
+// Each volume costs a directory and two extra syncs. The alternative, repairing the library's files, would require a
+// second scanner as well as in-place rewrites that are themselves unsafe in a crash.
+//
 // Where the disk can, the newest file is extended with zeros ahead of its records, which makes syncs faster. They
 // remain after a crash, and the next start removes them like a torn tail.
 //

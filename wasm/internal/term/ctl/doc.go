@@ -13,4 +13,8 @@
 //   - txn also accepts its parts as options, as some tutorials claim that etcdctl does. A note shows the real syntax.
 //   - Where etcdctl panics, a comparison of leases works, and an unknown operator gets an error message.
 //   - Commands that need other members, users or files are refused, and so is the format protobuf.
+//
+// The Terminal page doesn't run the real etcdctl, which needs gRPC, keeps its flags in global variables, and exits on
+// errors. Our imitation runs many commands in one instance and can tell when a command starts waiting, so a pasted
+// watch doesn't block the next put. The download is about 0.93 MB (brotli at quality 9).
 package ctl

@@ -11,4 +11,9 @@
 //   - Programs can add a [Note] for the margin, which is not part of their output.
 //
 // Each command line has limits on the commands that it runs, the bytes that it handles and the lines that it prints.
+//
+// We use the parser from mvdan.cc/sh, because a smaller parser would misread unsupported syntax instead of reporting
+// it. We don't use that library's interpreter, which expects files and processes and has no limits on work or memory.
+// Nor do we use its expand package, which would add 48 kB to the download. Since a new version of etcdctl might differ
+// from our imitation, TestTerminal in tools/compat compares both packages with the real programs.
 package shell
