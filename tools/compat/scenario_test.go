@@ -42,6 +42,20 @@ const (
 
 // BenchmarkScenario plays each variant of a scenario in the simulator and on three etcd processes, and prints what the
 // clients saw in both. Each iteration is one run on a new cluster. See docs/reference/accuracy.md for the command.
+//
+// A scenario can use the following, each listed with what it becomes on etcd:
+//
+//   - timing: etcd's flags; the range of election timeouts must be like 1s..2s
+//   - network latency up to 1 ms, disk up to 2 ms: the real loopback, and the disk of TMPDIR, with fsync
+//   - register clients, without retries: the same workload, over gRPC
+//   - at 0s timeout S1, which is required: S1 gets the leadership before the run starts
+//   - crash, kill, pause, resume of one named member: signals
+//   - isolate of one member, heal, link … latency: a relay between the members holds back their data
+//   - packet-loss on all links, without added latency: nftables drops TCP packets
+//   - disk … slow: strace delays each fsync, which also slows other system calls a little
+//
+// The benchmark refuses a scenario that uses anything else, and it fails if a fault comes late or affects no message,
+// packet, or fsync.
 func BenchmarkScenario(b *testing.B) {
 	path := *scenarioFile
 	if path == "" {
