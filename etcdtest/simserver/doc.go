@@ -26,6 +26,6 @@
 //
 // Because a long run has no other checker to fall back on, check.Incremental must never give up for lack of data. It
 // keeps everything back to the oldest request in flight and rebuilds older revisions from the log. Running
-// kvcheck.Check at the end instead would require the whole file in memory, would miss problems with watches and stale
-// reads, and might not reach a verdict.
+// kvcheck.Check at the end instead would require the whole record in memory, would miss problems with watches and
+// stale reads, and might not reach a verdict.
 package simserver

@@ -15,5 +15,5 @@
 // We use the parser from mvdan.cc/sh, because a smaller parser would misread unsupported syntax instead of reporting
 // it. We don't use that library's interpreter, which expects files and processes and has no limits on work or memory.
 // Nor do we use its expand package, which would add 48 kB to the download. Since a new version of etcdctl might differ
-// from our imitation, TestTerminal in tools/compat compares both packages with the real programs.
+// from our imitation, TestTerminal in tools/compat compares it and ctl with the real programs.
 package shell
