@@ -41,7 +41,7 @@ func newRootCommand() *cobra.Command {
 	}
 	root.SetVersionTemplate("castaway {{.Version}}\n")
 	root.Flags().Bool("version", false, "print the version") // Cobra's own flag would also take -v
-	root.SetUsageTemplate(root.UsageTemplate() + "{{if not .HasParent}}" + rootNotes + "{{end}}")
+	root.SetUsageTemplate("{{if .HasParent}}" + root.UsageTemplate() + "{{else}}" + rootUsage + "{{end}}")
 
 	commands := slices.Concat(play.Commands(), run.Commands(), histories.Commands(), fuzz.Commands(), serve.Commands())
 	commands = append(commands, grade.Commands()...)
@@ -70,19 +70,25 @@ func firstSteps() string {
   castaway serve             replace a single etcd server`
 }
 
-// rootNotes ends the help of castaway itself.
-const rootNotes = `
-Paths such as docs/ in the help refer to Castaway's repository.
+// rootUsage is the template for the rest of castaway --help, which has to fit on a screen.
+const rootUsage = `{{range $group := .Groups}}{{.Title}}
+{{range $.Commands}}{{if and (eq .GroupID $group.ID) .IsAvailableCommand}}  {{rpad .Name 11}} {{.Short}}
+{{end}}{{end}}
+{{end}}In Go tests, use the packages etcdtest (for etcd clients), fuzz/simtest (for
+state machines), and rafttest (for your own Raft).
 
-` + cli.StatusHelp
+More: castaway help COMMAND, help scenario, help examples, completion, --version
+Exit statuses: docs/reference/cli.md (paths refer to Castaway's repository)
+`
 
 // helpGroups are the sections of castaway --help.
 var helpGroups = []struct {
 	title    string
 	commands []string
 }{
-	{"Learn", []string{"play", "run", "bugs", "logs", "diff", "link", "open", "fmt", "exercises", "grade"}},
-	{"Test", []string{"check", "cluster", "eventually", "fuzz"}},
+	{"Test", []string{"run", "cluster", "eventually", "check", "fuzz"}},
+	{"Learn and teach", []string{"play", "bugs", "logs", "exercises", "grade"}},
+	{"Edit and share scenarios", []string{"fmt", "diff", "link", "open"}},
 	{"Serve", []string{"serve", "verify", "repair", "restore"}},
 }
 

@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/castaway-kv/castaway/internal/spell"
 	"github.com/castaway-kv/castaway/internal/text/escape"
 )
 
@@ -32,7 +33,7 @@ func Main(root *cobra.Command) {
 func Execute(ctx context.Context, root *cobra.Command, args []string, stdin io.Reader, stdout, stderr io.Writer) int {
 	root.SilenceErrors, root.SilenceUsage = true, true
 	root.SetFlagErrorFunc(flagError)
-	root.SetUsageTemplate(strings.ReplaceAll(root.UsageTemplate(), ".FlagUsages ", ".FlagUsagesWrapped 100 "))
+	root.SetUsageTemplate(strings.ReplaceAll(root.UsageTemplate(), "Flags:\n{{.LocalFlags.FlagUsages", "{{flagHelp ."))
 	rejectUnknownTopics(root)
 	root.SetArgs(args)
 	root.SetIn(stdin)
@@ -116,7 +117,13 @@ func usage(cmd *cobra.Command) string { return cmd.Parent().CommandPath() + " " 
 // unknownName returns the error for a subcommand or a help topic of cmd that does not exist.
 func unknownName(cmd *cobra.Command, kind, name string) error {
 	cmd.SuggestionsMinimumDistance = 2
-	if near := cmd.SuggestionsFor(name); len(near) > 0 {
+	near := cmd.SuggestionsFor(name)
+	for _, topic := range cmd.Commands() { // Cobra suggests only commands that can be run
+		if topic.IsAdditionalHelpTopicCommand() && spell.Distance(name, topic.Name()) <= 2 {
+			near = append(near, topic.Name())
+		}
+	}
+	if len(near) > 0 {
 		return fmt.Errorf("unknown %s %q: did you mean %q?", kind, name, near[0])
 	}
 	return fmt.Errorf("unknown %s %q: see %s --help", kind, name, cmd.CommandPath())

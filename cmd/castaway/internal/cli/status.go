@@ -10,7 +10,7 @@ import (
 	"syscall"
 )
 
-// Exit statuses of all commands. StatusHelp describes them.
+// Exit statuses of all commands. docs/reference/cli.md describes them.
 const (
 	StatusOK = iota
 	StatusFailed
@@ -19,17 +19,6 @@ const (
 	StatusBug
 	StatusEnvironment
 )
-
-// StatusHelp is the table of exit statuses in the help.
-const StatusHelp = `Exit status of every command:
-  0    PASS, or success
-  1    FAIL: a failure was found, even if Ctrl-C or an error came afterward
-  2    invalid input
-  3    NO VERDICT: nothing was tested, or a check reached its limit
-  4    Castaway has a bug (134 if the bug aborted the process)
-  5    the command couldn't do its work (a port is in use, for example)
-  130  Ctrl-C ended the command before it found a failure (143 for SIGTERM)
-`
 
 // ExitStatus is an error that only selects the exit status, after the command has printed its result. If a signal
 // cancels a command's context, its cause wraps the status for that signal.

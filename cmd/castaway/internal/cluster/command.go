@@ -119,14 +119,14 @@ See "castaway help scenario".
 With COMMAND, the variables CASTAWAY_SEEDS, CASTAWAY_FIRST_SEED, CASTAWAY_SHARD,
 and CASTAWAY_FOR set defaults for the matching flags, unless you pass --seed.
 
-Guide: docs/test/any-language.md`
+Guide: docs/test/any-language.md (in Go, the package etcdtest is faster)`
 
 // NewCommand returns castaway cluster.
 func NewCommand() *cobra.Command {
 	var o options
 	cmd := &cobra.Command{
 		Use:   "cluster [FILE] [flags] [-- COMMAND...]",
-		Short: "Test a program in any language against a simulated cluster with faults",
+		Short: "Test a program in any language against a cluster with faults",
 		Long:  help,
 		Example: `  # Run your tests 20 times, with different faults each time.
   castaway cluster --seeds 20 -- pytest tests/
@@ -134,11 +134,22 @@ func NewCommand() *cobra.Command {
   # Run seeds 100 to 119, without crashes or pauses.
   castaway cluster --seeds 20 --first-seed 100 --without crash,pause -- pytest tests/
 
-  # Rerun seed 3 with only its second fault.
+  # Rerun seed 3 with only the fault whose ID is 2 (IDs aren't consecutive).
   castaway cluster --seed 3 --faults 2 -- pytest tests/
 
   # Serve five members and inject faults by hand.
   castaway cluster --members 5`,
+		Annotations: cli.FlagGroups(`Common flags: seeds seed jobs timeout out members verbose help
+
+Faults: faults without with faults-for shrink-for
+
+Long searches: for first-seed shard
+
+Watching and saving a run: page no-open save record
+
+Network: port addr advertise-addr cors host-whitelist
+
+TLS and logins: auto-tls client-cert-auth cert-file key-file trusted-ca-file auth-token-ttl`),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := o.complete(cmd, args); err != nil {
 				return err
@@ -163,9 +174,10 @@ func (o *options) addFlags(f *pflag.FlagSet) {
 	f.StringVar(&o.planFlags.Budget, "for", "",
 		"keep starting new runs for this `time`, such as 10m; without COMMAND, stop serving after it")
 	f.Var(&o.only, "faults",
-		"with --seed, inject only the faults with these `numbers` from a report, such as 2,5, or \"none\"")
+		"with --seed, inject only the faults with these `IDs` from a report, such as 2,5, or \"none\"")
 	f.Var((*faultKinds)(&o.kinds.Without), "without",
-		"never inject these fault `kinds`, separated by commas: "+faultKinds(faults.Kinds()).join(", "))
+		"never inject these fault `kinds`, separated by commas: "+faultKinds(faults.Kinds()).join(", ")+
+			" (program-crash and long-outage occur only in etcdtest)")
 	f.Var((*faultKinds)(&o.kinds.With), "with",
 		"also inject these fault `kinds`, which are off by default: "+faultKinds(faults.OnRequest()).join(", "))
 	f.DurationVar(&o.faultsFor, "faults-for", 0,
@@ -173,7 +185,8 @@ func (o *options) addFlags(f *pflag.FlagSet) {
 	f.DurationVar(&o.timeout, "timeout", 10*time.Minute, "fail a run if COMMAND takes longer than this `time`")
 	f.DurationVar(&o.shrinkFor, "shrink-for", 5*time.Minute,
 		"shrink a failure for at most this `time`; 0 turns shrinking off")
-	f.IntVar(&o.jobs, "jobs", 1, "`number` of runs to perform in parallel")
+	f.IntVar(&o.jobs, "jobs", 1,
+		"`number` of runs to perform in parallel; keep 1 if two copies of COMMAND would use the same port or file")
 	f.StringVar(&o.out, "out", "",
 		"write index.html, junit.xml, and failed runs to this `directory` (default with --seeds: "+defaultOut+")")
 	f.BoolVarP(&o.verbose, "verbose", "v", false, "print COMMAND's output and the cluster's events as they happen")

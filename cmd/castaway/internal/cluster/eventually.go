@@ -22,7 +22,7 @@ func NewEventuallyCommand() *cobra.Command {
 	var limit time.Duration
 	cmd := &cobra.Command{
 		Use:   "eventually [--within TIME] -- CHECK...",
-		Short: "Check that a program under castaway cluster recovers from the faults",
+		Short: "Check that a program under castaway cluster recovers from faults",
 		Long: `Check that your program recovers once the faults are over. Call this command
 from a test script running under castaway cluster.
 

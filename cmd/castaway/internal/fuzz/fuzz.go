@@ -51,7 +51,8 @@ func newFuzzCommand() *cobra.Command {
 		Use:   "fuzz",
 		Short: "Search for bugs in Castaway's own Raft and store",
 		Long: `Search for bugs in Castaway's own Raft and store. To test a program that uses
-etcd, see castaway cluster instead.
+etcd, see castaway cluster or the Go package etcdtest. For your own state
+machine or Raft, see the Go packages fuzz/simtest and rafttest.
 
 The fuzzer simulates clusters with random clients and faults, checking
 properties such as "a term has at most one leader". When a run violates one, the
@@ -61,7 +62,8 @@ bug, and fails if it doesn't.
 
 With --out, the search is saved so that the same command can resume it. Open
 campaign.html in that directory to see what was found and which faults and
-events were covered.
+events were covered. Failing and undecided runs are in found/, along with a
+shrunk run and a report for the first violation of each property.
 
 The variables CASTAWAY_SEEDS, CASTAWAY_FIRST_SEED, CASTAWAY_SHARD, and
 CASTAWAY_FOR set defaults for the matching flags.
@@ -72,6 +74,13 @@ Guide: docs/test/fuzz.md`,
 
   # Search for ten minutes and save the results.
   castaway fuzz --for 10m --out campaign`,
+		Annotations: cli.FlagGroups(`Common flags: for seeds bug profile out help
+
+Seeds and machines: first-seed seed jobs shard
+
+Output: report json quiet verbose
+
+Tuning: shrink-runs cross-check save-every`),
 		Args: cli.ArgCount(0, 0),
 		RunE: func(cmd *cobra.Command, _ []string) error { return runFuzz(cmd, &flags) },
 	}

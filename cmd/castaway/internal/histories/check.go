@@ -55,7 +55,8 @@ The checker never silently drops a field that could matter: it either uses the
 field, refuses the file, or tells you what it assumed.
 
 If the search for a valid order of operations takes too many steps, the verdict
-is "undecided". Reaching that limit can take half a minute.
+is "undecided". Reaching that limit can take half a minute. There is also no
+verdict if nothing in the history could have failed, or a result is ambiguous.
 
 Guide: docs/test/histories.md`,
 		Example: `  # Find a stale read.
@@ -63,6 +64,11 @@ Guide: docs/test/histories.md`,
 
   # Check a history from Jepsen and draw it.
   castaway check lost --report history.html`,
+		Annotations: cli.FlagGroups(`Common flags: model initial report json quiet verbose help
+
+Reading the history: format order results independent separate-keys
+
+The search: timeout steps checker`),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 0 {
 				args = []string{"-"}

@@ -21,7 +21,7 @@ func newFmtCommand() *cobra.Command {
 	var f formatter
 	cmd := &cobra.Command{
 		Use:   "fmt FILE…",
-		Short: "Format scenario files",
+		Short: "Format scenario files, or print an example to copy",
 		Long: `Format scenario files, as gofmt does for Go. Words are separated by one space,
 and times and commands get their standard spelling. Comments, blank lines, and
 the order of lines are kept. FILE can be "-" for standard input or, without -l

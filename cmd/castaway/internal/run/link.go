@@ -56,7 +56,7 @@ func newOpenCommand() *cobra.Command {
 	single := singleRun{name: "link"}
 	cmd := &cobra.Command{
 		Use:   "open LINK",
-		Short: "Run the scenario in a link",
+		Short: "Replay a link in the terminal, without a browser",
 		Long: `Replay a link from the playground or castaway link in the terminal, with the
 same output as castaway run. You'll get a warning if the run differs from the
 one that was shared, which can happen with links from another Castaway version.

@@ -70,6 +70,11 @@ Guide to many runs: docs/test/experiments.md`,
 
   # Compare election timeouts over 100 seeds.
   castaway run timeouts --seeds 100`,
+		Annotations: cli.FlagGroups(`Common flags: seed variant report json verbose help
+
+Many runs: seeds for measure csv jobs first-seed shard
+
+Testing Castaway itself: clones`),
 		Args: cli.ArgCount(1, 1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			plan, err := flags.parsePlan(cmd)

@@ -18,8 +18,8 @@ func newExamplesTopic() *cobra.Command {
 	cmd := &cobra.Command{Use: "examples", Aliases: []string{"example"}, Short: "The names of the example scenarios"}
 	cmd.SetHelpFunc(func(cmd *cobra.Command, _ []string) {
 		out := terminal.New(cmd.OutOrStdout())
-		out.Text("These scenarios are built in. docs/learn/examples.md describes each one, " +
-			"and castaway bugs lists more.")
+		out.Text("These scenarios are built in, each with a comment that describes it.\n" +
+			"castaway bugs lists more.")
 		out.Break()
 		out.Verbatim("  " + strings.Join(slices.Sorted(maps.Keys(examples.All())), "\n  "))
 		out.Break()
@@ -45,7 +45,7 @@ func newScenarioTopic() *cobra.Command {
 		Aliases: []string{"scenarios"},
 		Short:   "How to write a scenario file",
 		Long: `A scenario is a text file that describes a cluster, its clients, and its faults.
-The same text always gives the same run. Save this one and try castaway run FILE:
+The same text always gives the same run. Save this and try castaway run FILE:
 
   castaway 1                     # the format version comes first
   seed 7                         # selects the random choices

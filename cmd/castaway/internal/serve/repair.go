@@ -35,8 +35,8 @@ lost. The store then continues at a much higher revision, so clients can't
 mistake a new write for a lost one. The command first shows what would be lost
 and asks for confirmation. It keeps the damaged files in DIR/damaged-N.
 
-Run it as the user that runs the server. If it fails or is interrupted, run it
-again.`,
+Run it as the user that runs the server. It is atomic, so if it fails or is
+interrupted, run it again.`,
 		Example: `  castaway repair default.castaway`,
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -55,7 +55,7 @@ that nobody mistakes a new write for a lost one. If they haven't, --exact-copy
 keeps the revision and the history.
 
 The directory must be new or empty. Run the command as the user that runs the
-server. If it fails or is interrupted, run it again.
+server. It is atomic, so if it fails or is interrupted, run it again.
 
 Guide: docs/serve/migrate.md`,
 		Example: `  etcdctl snapshot save backup.db

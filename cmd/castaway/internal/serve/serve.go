@@ -44,6 +44,27 @@ Guide: docs/serve/serve.md`,
 
   # Start a temporary server on another port.
   castaway serve --memory --listen-client-urls http://127.0.0.1:12379`,
+		Annotations: cli.FlagGroups(`Common flags: data-dir memory listen-client-urls auto-compaction-retention
+name config-file list-flags version help
+
+Storage: quota-backend-bytes auto-compaction-mode unsafe-no-fsync wal-dir
+
+Network: advertise-client-urls listen-client-http-urls listen-metrics-urls cors host-whitelist enable-grpc-gateway
+enable-v2
+
+TLS: cert-file key-file auto-tls trusted-ca-file client-cert-auth client-crl-file client-cert-allowed-hostname
+self-signed-cert-validity tls-min-version tls-max-version cipher-suites
+
+Logins: auth-token auth-token-ttl bcrypt-cost
+
+Limits: max-request-bytes max-txn-ops max-connections max-concurrent-streams
+
+Timing: election-timeout grpc-keepalive-min-time grpc-keepalive-interval grpc-keepalive-timeout
+watch-progress-notify-interval
+
+Diagnostics: log-level log-format record enable-pprof
+
+For existing etcd configurations: initial-cluster initial-cluster-state initial-advertise-peer-urls feature-gates`),
 		DisableFlagParsing: true, // see parseCommandLine
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := runServe(cmd, args); err != nil {

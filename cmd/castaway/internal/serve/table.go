@@ -77,7 +77,7 @@ func (o *serveOptions) securitySettings() []*setting {
 		implement("cors", &c.Origins, "`origins` whose web pages may send requests; * means all (default none)"),
 		implement("host-whitelist", &c.Hosts,
 			"host `names` to accept in HTTP without TLS, besides localhost and advertised ones; * means all"),
-		implement("enable-grpc-gateway", &o.gateway, "serve the JSON gateway at /v3/"),
+		implement("enable-grpc-gateway", &o.gateway, "serve the JSON gateway at /v3/; add =false to turn it off"),
 		implement("enable-pprof", &c.Profile, "serve profiles at /debug/pprof/"),
 		implement("enable-v2", &c.V2, "serve etcd's old v2 API too, on the same keys"),
 		implement("cert-file", &t.CertFile, "`file` with the server's certificate; reloaded when it changes").
