@@ -113,6 +113,31 @@
 // The response to write 2 is not needed, because the first read proves that it took effect. If write 2 timed out,
 // it is listed next to the core, because the first read can't be explained without it.
 //
+// # What castaway check can decide
+//
+// An undecided verdict can take half a minute because the checker doesn't give up at the first limit. It goes on to
+// look for a violation in parts of the history, such as neighboring operations or a single key, and it also tries
+// porcupine. Each of these attempts has its own step limit.
+//
+// If the operations can be ordered in only one way, as with a single client and no timeouts, you'll always get a
+// verdict for a register, queue, set, or other data type. The check takes time roughly proportional to the history's
+// length, however large the state grows or however many operations share a timestamp.
+//
+// Timeouts make the search harder, since each timed-out operation might or might not have taken effect. For a queue,
+// ten timeouts can be too many. A set without remove or a counter without negative amounts can have hundreds, unless
+// you pass --initial observed.
+//
+// For a queue, enqueue a distinct value each time, even when you retry after a timeout. The checker can then use the
+// order of the dequeues to rule out orders of the enqueues. This shortcut is off for the whole history if any queue
+// receives a value twice or if you pass --initial, and it's off for a queue whose drain timed out.
+//
+// Without that shortcut, a backlog of a few dozen concurrently enqueued elements can leave a queue undecided, and the
+// same goes for a stack. Even with it, the checker might not decide a history in which elements leave a long backlog
+// out of order.
+//
+// Rarely, a counter is undecided because a read is only slightly off, or because a coarse clock gives the same
+// timestamp to dozens of operations from many clients.
+//
 // [porcupine]: https://github.com/anishathalye/porcupine
 // [guide]: https://github.com/castaway-kv/castaway/blob/main/docs/test/histories.md
 package linearize

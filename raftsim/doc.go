@@ -30,6 +30,16 @@
 // A [Client] runs a [Workload], watches keys, or sends only manual requests. Clients can reach every member over
 // connections that keep messages in order. [World.Record] holds everything they have observed.
 //
+// A simulated client sees these differences from etcd, which don't apply to real programs:
+//
+//   - Reads that are waiting when a leader is elected all succeed. In etcd, the first ones fail with "leader changed".
+//   - The timeout of a read that's queued behind another starts on arrival. In etcd, it starts when the earlier read
+//     ends.
+//   - A write forwarded to a leader that then fails gets "leader changed" if it definitely failed, and otherwise no
+//     response. etcd returns "request timed out".
+//   - Listing all leases is linearizable. In etcd, it might be stale.
+//   - A request that requires a leader (other than a watch) waits if there is none. etcd refuses it immediately.
+//
 // # Subpackages
 //
 // The simulator is built on these packages:

@@ -39,6 +39,9 @@
 // All writes that arrive during a sync share the next one (group commit). The node stops as soon as the log reports an
 // error, since the state of the disk is then unknown. On restart, it recovers from the data on disk.
 //
+// The data directory is larger than the store because it holds three things at once: the last snapshot of the store, a
+// log of later writes that grows to about the same size, and the next snapshot while it's being written.
+//
 // # Leases
 //
 // With [Config.KeepDeadlines], the node logs the wall-clock time in a [kv.LeaseCheckpointRequest] before acknowledging

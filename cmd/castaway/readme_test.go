@@ -8,13 +8,15 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/castaway-kv/castaway/fuzz/generate"
 	"github.com/castaway-kv/castaway/internal/testutil/golden"
+	"github.com/castaway-kv/castaway/linearize/model"
 )
 
 // testedDocuments are the documents whose commands are run.
 var testedDocuments = []string{
 	"README.md", "docs/test/histories.md", "docs/learn/examples.md",
-	"docs/test/experiments.md", "docs/test/many-machines.md", "docs/reference/scenario.md", "docs/learn/logs.md",
+	"docs/test/experiments.md", "docs/reference/scenario.md", "docs/learn/logs.md",
 }
 
 // TestReadme runs what the documents show, in an empty directory. Each line of a console block that begins with
@@ -22,6 +24,25 @@ var testedDocuments = []string{
 func TestReadme(t *testing.T) {
 	for _, file := range testedDocuments {
 		t.Run(file, func(t *testing.T) { runConsoleBlocks(t, filepath.Join("../..", file)) })
+	}
+}
+
+// The guides' tables have a row for every value of --model and --profile.
+func TestGuidesListChoices(t *testing.T) {
+	checkRow := func(guide, name string) {
+		text, err := os.ReadFile("../../docs/test/" + guide)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if !regexp.MustCompile("(?m)^\\| [^|]*`" + name + "`").Match(text) {
+			t.Errorf("%s has no row for %s", guide, name)
+		}
+	}
+	for _, m := range model.All {
+		checkRow("histories.md", m.Name)
+	}
+	for _, p := range generate.Profiles {
+		checkRow("fuzz.md", p.Name)
 	}
 }
 

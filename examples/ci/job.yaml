@@ -1,4 +1,15 @@
 # A fuzzing campaign in 20 shards. See docs/test/many-machines.md.
+#
+# Push Castaway's image to your registry and enter its name in the file. Next, create a ReadWriteMany
+# PersistentVolumeClaim named campaign that user 65532 can write to, and start the Job:
+#
+#   kubectl create -f examples/ci/job.yaml
+#
+# The Job fails if any shard finds a violation. Each shard saves its progress in its own directory on the volume, so it
+# can resume if its pod is evicted.
+#
+# This file has run against Kubernetes 1.34's API server and Job controller, but not with Castaway's image, a real
+# kubelet, or a real volume.
 apiVersion: batch/v1
 kind: Job
 metadata:

@@ -2,6 +2,7 @@
 # Usage: castaway cluster -- jobs.sh two-writes|transaction
 #
 # Lets a worker move jobs from todo/ to done/ while crash.sh kills it, and fails if a job is lost.
+# The two-writes version loses a job, while the transaction version passes.
 jobs="1 2 3 4"
 
 send() { until curl --silent --fail --noproxy '*' --data "$2" "${ETCD_ENDPOINTS%%,*}/v3/kv/$1"; do sleep 1; done; }
