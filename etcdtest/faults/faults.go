@@ -7,6 +7,50 @@
 //
 // Faults begin when the program first connects, and they target whatever it's doing. For example, [LeaseOutage] affects
 // a client that holds a lease.
+//
+// # Aimed runs
+//
+// When etcdtest.Run aims a fault at a call site, this is what happens:
+//   - lost-response: The write takes effect, but then its connection breaks, or it times out along with its retries.
+//   - program-pause: The caller is suspended until its leases have expired and another client has had time to act. If
+//     no other client acts, the pause lasts up to five more minutes, unless long-outage is turned off.
+//   - compaction: The history that the watch or read needs is compacted. For a GetStream, this also happens after the
+//     first message.
+//   - broken-stream: A GetStream ends with an error after its first message.
+//   - lease-outage: The client is cut off for ten seconds longer than its longest lease, as is any other client
+//     renewing that lease.
+//   - lost-request: Requests from the call site are lost for 30 seconds, or longer if needed to outlast a deadline of
+//     up to a minute.
+//   - client-partition: The client is cut off for the same time as in lost-request. If it holds a lease, it's cut off
+//     until shortly before the lease would expire, but for no more than a minute.
+//   - program-crash: The process crashes after the write.
+//   - late-write: The write returns an error but takes effect after the client's next requests.
+//   - watch-gap: The watch starts at least ten seconds late. One run delays it until after its first event would have
+//     arrived, and another until after the last event before the faults end.
+//   - watch-lag: The watch receives its events ten seconds late.
+//   - isolated-member: The member serving a watch without WithRequireLeader is permanently cut off from its peers.
+//   - token-expiry: All auth tokens expire.
+//   - long-outage: All members are down for ten minutes. This only happens if the test calls WaitForFaults or
+//     Eventually.
+//
+// GetStream is a read like Get, and it appears as get in tables and reports. As in etcd, its first message holds ten
+// keys, so store at least eleven if you want faults to hit the middle of the stream.
+//
+// In the table of call sites, some faults count as ok only if they have a specific effect:
+//   - For lease-outage and program-pause, the leases must actually expire. A paused caller must also receive its
+//     response and continue.
+//   - For watch-gap and isolated-member, the watched keys must be written during the fault.
+//   - For compaction, the watch or read must fail.
+//
+// # Where a program can be paused
+//
+// A real process can be paused anywhere, but Run can only suspend a goroutine inside a request or a call to Touch. It
+// pauses a lease holder just before a request is sent and just after the response arrives. To add your own pause point,
+// call cluster.Lock("pause").Touch(1).
+//
+// Run can also simulate a pause just before context.WithTimeout, if a request directly follows that call in your source
+// with no branch in between. This catches a leader that checks its session, loses its lease during the pause, and then
+// writes with a fresh deadline.
 package faults
 
 import (

@@ -51,6 +51,9 @@ func TestGuideCode(t *testing.T) {
 func TestGuideOutput(t *testing.T) {
 	checkOutput(t, runGuide)
 	checkOutput(t, exploreGuide)
+	if depth.Complete() {
+		checkOutput(t, "README.md")
+	}
 }
 
 // testDirs says where in testdata each test of the guides is.
