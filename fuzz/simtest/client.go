@@ -21,7 +21,7 @@ type Client struct {
 	member  action.Target
 }
 
-// Via returns a client that sends its requests to the given member instead of the leader.
+// Via returns a client that sends its requests to the given member instead of the leader. Members are numbered from 1.
 func (c *Cluster) Via(member int) Client { return Client{c, target(member)} }
 
 // Get returns a key's value and the revision of its last change. If the key doesn't exist, the revision is 0.

@@ -43,10 +43,13 @@ import (
 // If you set Config.Schedule, end your faults with an action.Settle. Otherwise, Run ends them one second after the last
 // action. The workloads stop about a second later, unless you set Settle.DrainAfter.
 //
+// With some seeds, a scheduled action might be impossible, such as isolating the leader before there is one. The test
+// lists the skipped actions with their seeds. If an action is skipped in every run, the test fails with NO VERDICT.
+//
 // If Config.Network.Reorder is 0, three out of four runs reorder all messages.
 //
 // To exercise snapshots, Run gives Config.Snapshots.Every and Keep small values that vary by seed, unless you have
-// changed them from those of [raftsim.DefaultConfig].
+// changed them from those of [raftsim.DefaultConfig]. The members then take a snapshot every 5 to 150 entries.
 //
 // # State machines
 //

@@ -22,6 +22,9 @@ import (
 // If runs fail, Scenario shrinks the first of them and prints the result. The test also fails if it tested nothing, or
 // if one of its faults never happened in any run.
 //
+// When an expect line fails, shrinking removes only the faults that make no difference to what the line found. If the
+// text has a mistake, the error points to its line in your Go file.
+//
 // [scenario language]: https://github.com/castaway-kv/castaway/blob/main/docs/reference/scenario.md
 func Scenario(t *testing.T, text string, options ...Option) {
 	t.Helper()

@@ -21,6 +21,19 @@
 //
 // A failed test prints its run as a scenario, along with commands that replay it and show it in the playground.
 //
+// # Verdicts
+//
+// Both checkers give up after a fixed number of steps, so their verdicts don't depend on your machine's speed. If ours
+// gives up, the test fails. If porcupine does, the summary counts one verdict fewer (rapid skips the case), and you get
+// a warning if it gave up on every run. If the two disagree, the test fails and asks you to report a bug in Castaway.
+// If rapid skips every case, it fails with "only generated 0 valid tests".
+//
+// # Without simtest
+//
+// simtest is built on raftsim.New, which returns a cluster that advances only when you call its methods. check.Run
+// checks everything that has happened so far, and its Err method also reports a scheduled fault that hasn't happened.
+// See go doc for the packages raftsim, raftsim/check, and raftsim/scenario.
+//
 // [the guide]: https://github.com/castaway-kv/castaway/blob/main/docs/test/simulated-cluster.md
 package simtest
 
