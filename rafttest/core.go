@@ -38,7 +38,7 @@ type Core[M, R any] interface {
 // request in the next Ready. A later response is still delivered, but the checker won't be able to match it with the
 // request or track the members' logs.
 //
-// For TinyKV, start from the test for etcd's raft in docs/reference/rafttest.md and make these changes:
+// For TinyKV, start from the test for etcd's raft in tools/compat/libraries/etcd_test.go and make these changes:
 //   - Begin the file with the constraint "go:build go1.21", because TinyKV's go.mod predates generics.
 //   - Pass pb.Message and the argument of ApplySnapshot by value, and pass &ready.Snapshot to IsEmptySnap.
 //   - Replace Voters with Nodes. In Leads, use c.Raft.Term and c.Raft.State.

@@ -37,6 +37,14 @@
 // member has rejected the same request more than ten times in one election timeout, the network drops further replies
 // to that request, even after all faults have ended.
 //
+// # Debugging
+//
+// You can use the debugger Delve. Virtual time stops at a breakpoint, so no election times out while you look around.
+// Build the test and pass it the seed and faults from your own report:
+//
+//	go test -run Castaway . -castaway.debug=raft.test
+//	dlv exec ./raft.test -- -test.run Castaway -castaway.seed=2000000000015 -castaway.faults=2,3,4
+//
 // # Design
 //
 // The code under test keeps its own goroutines, locks, and timers. It runs under [testing/synctest], where an event
@@ -47,7 +55,9 @@
 //   - Mutexes let virtual time advance while a goroutine waits for them. To expose races, the simulation can also pause
 //     a goroutine just before it locks a mutex.
 //   - Timers fire about a millisecond late, as real ones do.
-//   - A loop that polls without waiting is made to sleep, and the test prints a warning.
+//   - A loop that polls without waiting is made to sleep, and the test prints a warning. Such a loop would stop
+//     virtual time, and the sleep makes runs much slower. If the cluster then makes no progress, the test gives no
+//     verdict, because it can't tell whether your Raft or the inserted sleep is to blame.
 //   - After a client has retried 200 times, some of its requests are delayed.
 //
 // The second build reads your source files when the test runs and ignores the -overlay flag. It changes only the main

@@ -54,6 +54,9 @@ func Decode(decode func(message any) any) Option { return func(s *settings) { s.
 // The runs take place in child processes so that Run can survive panics, deadlocks, and leaked goroutines. For these
 // processes, Run rebuilds the test with mutexes that work in virtual time, without changing your source files. Your
 // code's output is hidden unless you select a single seed with the -castaway.seed flag.
+//
+// With -short, Run performs 50 runs, and with -race, it also finds data races. By default, the seed chooses three or
+// five members. To see the output of a single run that passes, add -v.
 func Run(t *testing.T, start Start, options ...Option) {
 	t.Helper()
 	if testWorker.Task != nil { // bubbles can't be nested

@@ -33,6 +33,21 @@ import (
 // real network or another process, because virtual time stops during such a wait. VirtualTime doesn't affect tests that
 // call Run.
 //
+// Only the course's assertions apply, within these limits:
+//   - A test that hangs fails three virtual minutes after it creates its network, or sooner if calls pile up behind a
+//     deadlock.
+//   - The timeout of go test limits the search. Shortly before it expires, the search stops, and the remaining seeds
+//     and tests get no verdict.
+//   - Busy loops are slowed down so that virtual time can advance. If a test is still running after three virtual
+//     minutes of this, it gets no verdict (neither a pass nor a failure). A failed assertion still counts, with a note
+//     that the slowdown might be the cause.
+//   - Speed and coverage aren't measured. Computation takes no virtual time, and -cover doesn't see the processes that
+//     run the seeds.
+//
+// To check that a failure reproduces, VirtualTime reruns the failing seed twice and reports how often it failed in the
+// same way. The seed controls the course's network, but it doesn't control a select with several ready channels, map
+// order, math/rand/v2, or a build with -race, so a rerun can differ.
+//
 // VirtualTime depends on Go's internals. If a new Go version changes them, the tests will run in real time with a
 // warning.
 func VirtualTime(m *testing.M) {

@@ -3,6 +3,14 @@
 //
 //	go run github.com/castaway-kv/castaway/rafttest/grade submissions/*
 //
+// You can stop grade with Ctrl-C and run the same command later, since it skips submissions that already have a result.
+// It tests a submission again if the student's files, the test file, or -package changed, replacing the old row and
+// report. To retest an unchanged submission, delete its line in results.csv.
+//
+// The first isolated run starts slowly, because it compiles rafttest into its own cache of about 140 MB. Each
+// submission gets a copy of that cache. To free the space, delete castaway-grade in the directory that go env GOCACHE
+// prints.
+//
 // See https://github.com/castaway-kv/castaway/blob/main/docs/teach/grading.md.
 //
 // We use bubblewrap instead of Landlock. Namespaces cover files, every kind of socket, and leftover processes on any

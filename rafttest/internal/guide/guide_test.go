@@ -24,7 +24,7 @@ const (
 
 // TestCode compares the code in the guide and the reference with the files of the examples.
 func TestCode(t *testing.T) {
-	code := readAll(t, "testdata/*/*.go", "../virtual/*.go", driveExample)
+	code := readAll(t, "testdata/*/*.go", "../virtual/*.go")
 	blocks := strings.Split(read(t, guidePath)+read(t, referencePath), "```go\n")[1:]
 	for _, block := range blocks {
 		if block, _, _ = strings.Cut(block, "```"); !strings.Contains(code, block) {
@@ -40,9 +40,6 @@ func TestDriveExampleIsShort(t *testing.T) {
 	code := read(t, driveExample)
 	if lines := strings.Count(code, "\n") - strings.Count(code, "\n\n"); lines > 50 {
 		t.Errorf("the glue has %d lines that are not blank, want at most 50", lines)
-	}
-	if !strings.Contains(read(t, referencePath), code) {
-		t.Error("the reference does not show all of the glue")
 	}
 }
 
