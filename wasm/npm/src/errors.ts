@@ -69,7 +69,10 @@ export class DamagedError extends StoreError {
   override name = "DamagedError";
 }
 
-/** The store is closed, can't be opened, has failed, or isn't responding. */
+/**
+ * The store is closed, can't be opened, stopped after a disk error, or isn't responding. Open it again or, if its
+ * format is unknown, upgrade the package.
+ */
 export class UnavailableError extends StoreError {
   override name = "UnavailableError";
 }

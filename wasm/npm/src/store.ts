@@ -135,6 +135,10 @@ export class Store<T extends Data = string> {
    *
    * The store normally keeps that revision until the loop ends. However, the iterator might throw CompactedError if the
    * history exceeds its budget by 128 MiB or fills the quota, or if the loop spends more than five minutes on 256 keys.
+   *
+   * The store has to keep the old values of any keys you overwrite, so if it's about half full or more, fetch the pages
+   * yourself with `list({ start, end }, { limit })`. Set each page's `start` to the previous page's last key plus
+   * `"\0"`.
    */
   iterate(
     keys: Exclude<Keys, Data> = { prefix: "" },
@@ -292,7 +296,12 @@ export class Store<T extends Data = string> {
     }
   }
 
-  /** Starts watching a key or range for changes. Read the events with `for await`. */
+  /**
+   * Starts watching a key or range for changes. Read the events with `for await`.
+   *
+   * The store keeps up to 128 MiB of extra history for a watch. One that needs more gets up to a second to catch up
+   * while writes wait. If `history` is above 0, writes don't wait.
+   */
   watch(keys: Keys, options: WatchOptions = {}): Watch<T> {
     return new Watch(this.#client, this.#decode, keys, options);
   }

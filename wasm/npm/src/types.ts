@@ -25,14 +25,18 @@ export interface KeyValue<T extends Data = string> {
 export interface OpenOptions {
   /** Acknowledges writes before syncing them, so a power failure might lose the latest ones. The default is false. */
   noSync?: boolean | undefined;
-  /** The maximum size of the store in bytes, including history. It's all kept in memory. The default is 256 MiB. */
+  /**
+   * The maximum size of the store in bytes, including history, up to 512 MiB. It's all kept in memory, and a full store
+   * can need five times as much. The default is 256 MiB.
+   */
   quota?: number | undefined;
   /**
    * The minimum number of recent revisions that stay readable, or Infinity to keep them all. The store keeps them even
    * if this makes writes fail for lack of space. It also keeps additional recent history, up to a size limit.
    *
    * The store and its snapshots remember this setting, and it applies whenever the option is omitted. A new store
-   * starts at 0.
+   * starts at 0. `castaway serve` doesn't affect it, and `importSnapshot` applies a snapshot's setting unless you've
+   * chosen one for the receiving store.
    */
   history?: number | undefined;
   /** Opens a directory even if the host can't lock it. You must then ensure that nothing else opens it. */

@@ -2,7 +2,10 @@ import { brandClasses } from "../brand.ts";
 import { MIN_BROWSER_SPACE } from "../decode.ts";
 import { NoSpaceError, UnavailableError } from "../errors.ts";
 
-/** The browser denies this page storage, although a store in memory still works. A full disk never causes this error. */
+/**
+ * The page isn't served over HTTPS or from localhost, is denied storage, or can't start a worker. A store in memory
+ * still works. A full disk never causes this error.
+ */
 export class NoStorageError extends UnavailableError {
   override name = "NoStorageError";
 }

@@ -37,6 +37,10 @@ function defaultWasm(): URL {
  * store. Without a name, the store is kept in this page's memory.
  *
  * It can throw NoStorageError, NoSpaceError, DamagedError, or UnavailableError.
+ *
+ * A name can be up to 100 characters long, and case matters. Safari turns it into a real file name, so there it must
+ * also fit in 255 characters after URL encoding (28 Chinese characters, for example), or 234 if another store's name
+ * differs only in case.
  */
 export async function open(name?: string, options: BrowserOptions = {}): Promise<Store> {
   checkFields("options", options, [...OPEN_OPTIONS, "wasm", "worker"]);
@@ -56,7 +60,10 @@ export async function open(name?: string, options: BrowserOptions = {}): Promise
   );
 }
 
-/** Deletes a store if it exists. In any tab that has it open, calls and watches fail with UnavailableError. */
+/**
+ * Deletes a store if it exists. In any tab that has it open, calls and watches fail with UnavailableError, as they do
+ * if the browser deletes the store. Open it again to get an empty one.
+ */
 export async function destroy(name: string): Promise<void> {
   checkName("destroy", name);
   await destroyShared(name);

@@ -34,7 +34,11 @@ export interface RunOptions extends FaultOptions {
 
 /** Describes what `run` tested. */
 export interface RunResult {
-  /** A summary of what was tested, followed by any warnings, for you to print in the test's log. */
+  /**
+   * Text for your test's log. It counts the runs, requests, and faults. To show what your test covered, it also counts
+   * the runs in which a write's outcome was unknown, a session was lost, a watch was compacted, or the program crashed.
+   * Any warnings come last, and `run` also prints them with `console.warn`.
+   */
   summary: string;
   /** Maps each passing seed to a hash of its run. A deterministic test produces the same hashes every time. */
   hashes: Map<number, string>;
@@ -56,7 +60,10 @@ export class SeedError extends Error {
     cause: unknown,
     readonly seed: number,
     readonly outcome: Outcome,
-    /** The path of a file that `castaway run` can replay, or undefined if the file couldn't be saved. */
+    /**
+     * The path of a file that `castaway run` can replay, or undefined if the file couldn't be saved. Because it doesn't
+     * include your program, `castaway run` normally reports `PASS`.
+     */
     readonly scenarioFile?: string,
     /**
      * The path of the HTML report, which is next to the scenario file. Both are in a new directory inside

@@ -160,6 +160,10 @@ export class Cluster extends Server {
    *
    * A crash doesn't reset memory, so create the program's state and clients inside `main`. The test can still wake a
    * crashed instance through a shared promise or event emitter, although that instance's clients stay cut off.
+   *
+   * `main` can call `cluster.options()` for each additional client. If a process uses a client from the test or from
+   * before a crash, `run` rejects with an explanation. The exception is the test's `reliableOptions()` client, which
+   * any process can use. Only check the state from the latest call to `main`.
    */
   async process<T>(main: (options: ClientOptions) => T): Promise<Awaited<T>> {
     if (!this.processes)

@@ -1,4 +1,4 @@
-// What sandboxes and bundles need of the store. See docs/reference/javascript.md.
+// What sandboxes and bundles need of the store. See docs/reference/javascript.md and examples/javascript.
 import fs from "node:fs";
 import { pathToFileURL } from "node:url";
 import { afterAll, afterEach, expect, test, vi } from "vitest";

@@ -1,4 +1,4 @@
-// Checks what docs/javascript/browser.md says about bundlers and React.
+// Checks what docs/javascript/browser.md and examples/javascript/README.md say about bundlers and React.
 import { execFileSync } from "node:child_process";
 import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -17,7 +17,7 @@ beforeAll(async () => {
 });
 afterAll(() => browser.close());
 
-const guide = readFileSync(path.join(repository, "docs/javascript/browser.md"), "utf8");
+const guide = readFileSync(path.join(repository, "examples/javascript/README.md"), "utf8");
 
 /** Returns the example of the guide whose first line is a comment that begins with `start`. */
 function example(start: string): string {

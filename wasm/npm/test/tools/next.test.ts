@@ -1,4 +1,4 @@
-// Follows the section on Next.js in docs/javascript/store.md.
+// Follows the section on Next.js in examples/javascript/README.md.
 import { once } from "node:events";
 import { mkdirSync, readFileSync } from "node:fs";
 import path from "node:path";
@@ -13,7 +13,7 @@ vi.stubEnv("NODE_ENV", undefined);
 
 const NEXT = "node_modules/.bin/next";
 
-const guide = readFileSync(path.join(repository, "docs/javascript/store.md"), "utf8");
+const guide = readFileSync(path.join(repository, "examples/javascript/README.md"), "utf8");
 const readVisits = `(await (await store()).get("visits")).value`;
 const files: Record<string, string> = {
   ...Object.fromEntries(
