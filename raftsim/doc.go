@@ -25,6 +25,51 @@
 // Config.BeyondModel is set. Raft's safety properties are checked after every step, and the first violation ends the
 // run (see [World.Violation]). [action.Settle] ends all faults and checks that the cluster recovers.
 //
+// # What liveness requires
+//
+// The cluster must meet four requirements within the time limit, counted from the last fault:
+//
+//  1. There is a stable leader, meaning one that stays in office for two election timeouts or until the time is up. The
+//     cluster may go through up to five working leaders before it has a stable one, because a returning member or a
+//     late message can bring a higher term, which forces the leader to step down.
+//  2. A write and a linearizable read complete at the leader and at every member connected to it. The simulator sends
+//     these two requests itself, without changing any key. A follower may redirect them, and a learner may refuse them.
+//  3. The connected members catch up. They must know who the leader is, and members that have applied the same entries
+//     must have the same state. Each member is allowed ten election timeouts, plus three times the estimated time to
+//     transfer the data it's missing.
+//  4. Membership changes are complete, unless a member still has a fault.
+//
+// A cluster that has recovered must keep working. If a client's request then fails or hangs, the simulator sends its
+// own write and read to that member and allows three election timeouts for them to complete. If the leader changes or
+// another requirement stops being met, the cluster passes only if it meets all four requirements throughout the second
+// half of the time limit.
+//
+// A raised alarm or a corrupted store relaxes two requirements:
+//
+//   - While NOSPACE or CORRUPT is raised, the simulator's test write only has to be committed and applied.
+//   - A corrupted store may differ from the leader's if CORRUPT is raised or if comparing hashes can't reveal the
+//     difference.
+//
+// # Results of the liveness check
+//
+// The liveness check records its result in the trace as one of the events below. A "settled" event stays in the trace
+// even if the cluster stops working later, so rely on the run's summary for the final result.
+//
+//   - "settled": All requirements are met. The trace names any members that weren't connected or couldn't be compared
+//     with the leader.
+//   - "property-violated": A requirement isn't met, although the fault model's six conditions for liveness hold. The
+//     report shows who could reach whom and what was waiting.
+//   - "quorum-lost": The running voters with intact data can't elect a leader.
+//   - "liveness-unchecked": The cluster hasn't settled, but it didn't have to, because a condition other than quorum
+//     doesn't hold. The trace explains which.
+//
+// If the check started several times, only its last result counts. If the run ends before the check does, the cluster
+// passes only if it settled and stayed settled.
+//
+// The check ends early if there's no point in waiting for the time limit. It gives up once the cluster has had no
+// quorum for 5 s. When one of the other conditions for liveness doesn't hold, it gives up after 30 election timeouts
+// without a working leader, or as soon as a cluster that had settled stops meeting the requirements.
+//
 // # Clients
 //
 // A [Client] runs a [Workload], watches keys, or sends only manual requests. Clients can reach every member over

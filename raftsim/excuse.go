@@ -9,6 +9,20 @@ import (
 
 // Excuse is a fault that Raft isn't designed to survive, such as a disk that silently loses synced data. If such a
 // fault might have caused a violation, the violation isn't evidence of a bug.
+//
+// Each kind of fault excuses different violations:
+//
+//   - a wrong clock with "lease-read": stale reads and leases that end early
+//   - a wrong value in a store: that member's responses about that key, what clients do after seeing one, and stores
+//     that never agree again unless the members compare them
+//   - a recovery that loses a committed entry, raises the revision, or leaves the old cluster with a leader: anything
+//     that clients see
+//   - an undetected loss of a vote or an entry: anything that clients see, and the properties that depend on several
+//     members, such as ElectionSafety and Liveness
+//
+// A wrong value can spread. It excuses the same responses of a member that has since received a snapshot, and all
+// responses of a member that has compared the value in a transaction, because that member might have taken the wrong
+// branch.
 type Excuse struct {
 	// Fault describes what happened, as in "S3: a value in its store was corrupted".
 	Fault string

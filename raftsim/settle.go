@@ -14,7 +14,7 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// The property Liveness, which docs/reference/faults.md defines, has these parts:
+// The property Liveness, which doc.go and docs/reference/faults.md define, has these parts:
 //
 //   - liveness_progress.go observes what the cluster has achieved under its current leader, including the requests of
 //     liveness_probe.go;

@@ -2,6 +2,7 @@ package scenario
 
 import (
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -27,16 +28,28 @@ func scenarioBlocks(t *testing.T, file string) []string {
 	return examples
 }
 
-// Every example in the reference parses, and every keyword appears in one.
+// Every example in the reference and the package comment parses, and every keyword appears in an example.
 func TestDocumentation(t *testing.T) {
+	const reference = "../../docs/reference/scenario.md"
+	page, err := os.ReadFile(reference)
+	if err != nil {
+		t.Fatal(err)
+	}
+	comment, err := os.ReadFile("doc.go")
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	examples := slices.Concat(scenarioBlocks(t, reference), scenarioBlocks(t, "testdata/keywords.md"))
+	for _, block := range regexp.MustCompile(`(//\t.*\n)+`).FindAllString(string(comment), -1) {
+		examples = append(examples, strings.ReplaceAll(block, "//\t", ""))
+	}
+
 	var words []string
-	for _, example := range scenarioBlocks(t, "../../docs/reference/scenario.md") {
+	for _, example := range examples {
 		text := example
 		if !strings.HasPrefix(text, versionLine) {
 			text = versionLine + "\nmembers 5\n" + example
-			if strings.HasPrefix(example, "members 5") {
-				text = versionLine + "\n" + example
-			}
 			if !strings.Contains(example, "run") {
 				text += "run 20s\n"
 			}
@@ -50,18 +63,16 @@ func TestDocumentation(t *testing.T) {
 	listed := slices.Concat(trace.EventNames(), syntax.Names(random.Purposes()), syntax.Names(raft.MessageKinds()), propertyNames()[:10])
 	for _, word := range vocabulary() {
 		if !slices.Contains(words, word) && !slices.Contains(listed, word) {
-			t.Errorf("docs/reference/scenario.md has no example of %s", word)
+			t.Errorf("docs/reference/scenario.md and testdata/keywords.md have no example of %s", word)
+		}
+		if !strings.Contains(string(page), word) && !strings.Contains(string(comment), word) {
+			t.Errorf("neither docs/reference/scenario.md nor doc.go mentions %s", word)
 		}
 	}
 
-	whole, err := os.ReadFile("../../docs/reference/scenario.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-
 	for _, word := range listed {
-		if !strings.Contains(string(whole), "`"+word+"`") {
-			t.Errorf("docs/reference/scenario.md does not list %s", word)
+		if !strings.Contains(string(page), "`"+word+"`") && !strings.Contains(string(comment), `"`+word+`"`) {
+			t.Errorf("neither docs/reference/scenario.md nor doc.go lists %s", word)
 		}
 	}
 }
