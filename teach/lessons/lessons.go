@@ -5,7 +5,7 @@
 // A Raft lesson is a page of Markdown and a scenario, which the learner attacks with package level, or which package
 // raftplay records. Package exercises has the other track, on compare-and-swap.
 //
-// docs/reference/lesson-format.md explains how to write a lesson, and docs/teach/homework.md how to grade one.
+// README.md explains how to write a lesson, and docs/teach/homework.md how to grade one.
 package lessons
 
 import (

@@ -21,5 +21,5 @@
 //
 // Hints come from a breadth-first search: first with all moves, and then deeper with those that resemble the level's
 // attack. It merges positions that differ only in the phase of their timers, so finding no win is evidence, not proof.
-// docs/reference/lesson-format.md says how to write a level.
+// teach/lessons/README.md says how to write a level.
 package level

@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// Lesson is the parsed Markdown text of a lesson. docs/reference/lesson-format.md has a template.
+// Lesson is the parsed Markdown text of a lesson. teach/lessons/README.md has a template.
 // A comment at the end of a section has these lines:
 //
 //	show MOVE; MOVE     in a level: the shortest win

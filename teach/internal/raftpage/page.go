@@ -2,7 +2,7 @@
 //
 // A run is either a level, which the learner plays, or a recording. The page has the views of all recordings, and those
 // of a level that are needed before the engine has loaded. Build fails if a run does not end as the form of a lesson
-// demands. docs/reference/lesson-format.md describes the text.
+// demands. teach/lessons/README.md describes the text.
 package raftpage
 
 import (

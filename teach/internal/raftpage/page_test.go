@@ -109,9 +109,9 @@ func writeTurn(b *strings.Builder, turn raftplay.Turn) {
 	}
 }
 
-// The template in the reference is a lesson, and stops being one if its runs don't end as the form demands.
+// The template in the lessons' README is a lesson, and stops being one if its runs don't end as the form demands.
 func TestTemplate(t *testing.T) {
-	guide, err := os.ReadFile("../../../docs/reference/lesson-format.md")
+	guide, err := os.ReadFile("../../lessons/README.md")
 	if err != nil {
 		t.Fatal(err)
 	}
