@@ -6,6 +6,9 @@
 //	go test ./examples/exercises -run TestCounter -v
 //
 // The rest of the file has the clients and the rules. answers_test.go has solutions.
+//
+// A test reports fewer schedules than the playground does, because it skips request orders that look the same to every
+// client.
 package exercises
 
 import (

@@ -6,7 +6,19 @@
 //	rule up-to-date candidate.lastIndex >= my.lastIndex
 //
 // An expression has numbers and conditions, and no loops. It is compiled to closures. Students copy from the paper
-// and from code, so operators and variables have the spellings of mathematics, Go, Python and JavaScript.
+// and from code, so operators and variables have the spellings of mathematics, Go, Python and JavaScript:
+//
+//	votedFor is null or candidateId
+//	log[N].term == currentTerm
+//	min(leaderCommit, index of last new entry)
+//	votes ≥ ⌊n/2⌋ + 1
+//	votes / members > 0.5
+//	args.PrevLogIndex + len(args.Entries)
+//	rf.votedFor == -1
+//	self.voted_for in (None, candidate_id)
+//	(a, b) >= (c, d)
+//	a if b else c
+//	members // 2
 //
 // These disagree about division. Here, / rounds towards zero, as in Go, so votes >= members/2 + 1 is a majority. But
 // an expression that has floor, ceil, int, // or a decimal point shows that its author expects fractions. Then every /

@@ -13,5 +13,5 @@ test.each(["lessons", "questions", "bugs"])("Learn's HTML links to every page in
 test("Learn links to every tutorial", () => {
   const guide = "docs/learn/tutorials.html";
   const sections = Array.from(read(guide).matchAll(/<h2 id="([^"]*)"/g), ([, id]) => `${guide}#${id}`);
-  expect([...links.filter((link) => link.startsWith(guide)), `${guide}#next-steps`]).toEqual(sections);
+  expect(links.filter((link) => link.startsWith(guide))).toEqual(sections);
 });

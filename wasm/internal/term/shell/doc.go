@@ -5,6 +5,7 @@
 // A [Session] takes lines of input and reports [Event]s. It differs from a shell in a terminal in three ways:
 //
 //   - A pasted transcript runs as printed. Prompts and indentation are removed, and lines of output are skipped.
+//     If a command is refused and later ones might depend on it, the rest of the pasted text is ignored.
 //   - A command that waits for other clients, such as a watch, becomes a job as if it had ended in &. Tutorials tell
 //     the reader to open another terminal at that point. The next command starts only when the job has said that it
 //     is waiting ([Process.Block]), so a watch never misses the put on the next line.
