@@ -108,7 +108,8 @@ func (n *Node) checkConfigurations() *Violation {
 		i := n.configurations[k].index
 		outOfOrder := k > 0 && i <= n.configurations[k-1].index
 		if i > last || outOfOrder {
-			return newViolation(10, property.ConfigurationsInOrder, "configuration %d is at index %d, last %d", k, i, last)
+			return newViolation(10, property.ConfigurationsInOrder,
+				"configuration %d is at index %d, last %d", k, i, last)
 		}
 	}
 	return nil

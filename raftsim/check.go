@@ -45,7 +45,8 @@ func (w *World) violate(property string, members []raft.ID, format string, args 
 func (w *World) checkDurable(h *host) {
 	n := h.replica.Node()
 	if durable := n.Durable(); durable > h.syncedIndex && durable > n.Snapshot().Last.Index {
-		w.violate(property.DurableInLog, []raft.ID{h.id}, "%s counts index %d as saved, but has synced only up to index %d",
+		w.violate(property.DurableInLog, []raft.ID{h.id},
+			"%s counts index %d as saved, but has synced only up to index %d",
 			raft.Name(h.id), durable, h.syncedIndex)
 	}
 }

@@ -35,16 +35,18 @@ const (
 )
 
 var exemptionTexts = [...]string{
-	noMajority:       "no majority with working disks and clocks is connected by reliable and timely links%v",
-	slowLinks:        "the network or the disks are too slow for the timeouts (§5.6)",
-	faultyLeader:     "%v leads despite its faults, and Raft does not replace a leader for being slow",
-	formerMember:     "%v is no longer a member but still runs, so it can force elections without stickiness (§6)",
-	disruptiveMember: "%v has faults but reaches the majority, so recovery needs pre-vote, check-quorum, and stickiness",
-	equalTimeouts:    "the election timeouts vary too little to end split votes (§5.2)",
-	newSnapshot:      "later writes have changed the snapshot that a member needs; end them earlier, or use a longer settle",
-	shortDeadline:    "a correct cluster may need more time; use at least settle %v",
-	recentRelapse:    "it has not been stable for long; use a longer settle",
-	overloaded:       "the workloads may overload it, because %v; to stop them, add drain-after",
+	noMajority:   "no majority with working disks and clocks is connected by reliable and timely links%v",
+	slowLinks:    "the network or the disks are too slow for the timeouts (§5.6)",
+	faultyLeader: "%v leads despite its faults, and Raft does not replace a leader for being slow",
+	formerMember: "%v is no longer a member but still runs, so it can force elections without stickiness (§6)",
+	disruptiveMember: "%v has faults but reaches the majority, " +
+		"so recovery needs pre-vote, check-quorum, and stickiness",
+	equalTimeouts: "the election timeouts vary too little to end split votes (§5.2)",
+	newSnapshot: "later writes have changed the snapshot that a member needs; " +
+		"end them earlier, or use a longer settle",
+	shortDeadline: "a correct cluster may need more time; use at least settle %v",
+	recentRelapse: "it has not been stable for long; use a longer settle",
+	overloaded:    "the workloads may overload it, because %v; to stop them, add drain-after",
 }
 
 func (e exemption) exists() bool { return e.kind != notExempt }

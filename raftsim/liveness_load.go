@@ -76,8 +76,8 @@ func hasLoweredLimits(w *World) bool {
 		limits.MaxKeepEntries < defaults.MaxKeepEntries
 }
 
-// overloadExemption says how the workloads may have kept the cluster from settling, if they may. Only a link's queue can
-// delay votes and pings, and so cost a leader.
+// overloadExemption says how the workloads may have kept the cluster from settling, if they may. Only a link's queue
+// can delay votes and pings, and so cost a leader.
 func (s *settleCheck) overloadExemption() exemption {
 	lacksLeader := s.leadership.leader == 0 || s.deposed > maxDeposed
 	if s.bottleneck.kind == noBottleneck || (lacksLeader && s.bottleneck.kind != congestedLink) {

@@ -11,8 +11,8 @@ import (
 	"github.com/castaway-kv/castaway/replica"
 )
 
-// probe tracks the write and the read that the check sends to one member in one leadership, like a client next to it. They
-// are not part of the history.
+// probe tracks the write and the read that the check sends to one member in one leadership, like a client next to it.
+// They are not part of the history.
 type probe struct {
 	hasWritten, hasRead bool
 	// earlierProbes counts the requests that the check had sent before, whose replies prove nothing about this probe.

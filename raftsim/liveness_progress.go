@@ -41,8 +41,8 @@ type leadership struct {
 // isReplicated reports whether all connected members have applied a write of this leadership.
 func (l *leadership) isReplicated() bool { return l.written > 0 && l.reached >= l.written }
 
-// allowForLateMessage allows one more deposed leader for a message from the time of the faults. Its reply can bring a higher
-// term, for example from a member that has been removed since, and keeps campaigning.
+// allowForLateMessage allows one more deposed leader for a message from the time of the faults. Its reply can bring a
+// higher term, for example from a member that has been removed since, and keeps campaigning.
 func (s *settleCheck) allowForLateMessage(sent unit.Time) {
 	if sent < s.start && s.deposed > 0 {
 		s.deposed--

@@ -59,20 +59,20 @@ type settleCheck struct {
 	isSettled bool
 	unmetAt   unit.Time
 	relapse   relapse
-	// onlyStatesDiffer is set while the cluster meets all requirements except that its members have the same state. That
-	// is all that a corrupted value can excuse.
+	// onlyStatesDiffer is set while the cluster meets all requirements except that its members have the same state.
+	// That is all that a corrupted value can excuse.
 	onlyStatesDiffer bool
 	// hasSkippedMembers is set if the result says that a member could not be compared with the leader.
 	hasSkippedMembers bool
 
-	// result is the verdict so far, or nil. While the check runs, it can only be trace.Settled. If the check has failed,
-	// it is nil, and unmet describes the requirements that have made it fail.
+	// result is the verdict so far, or nil. While the check runs, it can only be trace.Settled. If the check has
+	// failed, it is nil, and unmet describes the requirements that have made it fail.
 	result *trace.Event
 	unmet  []string
 }
 
-// relapse is the latest moment at which a cluster that had settled ceased to meet a requirement. From then on, it has to
-// stay settled through the second half of the check.
+// relapse is the latest moment at which a cluster that had settled ceased to meet a requirement. From then on, it has
+// to stay settled through the second half of the check.
 type relapse struct {
 	// at is 0 if there has been none.
 	at    unit.Time
@@ -137,7 +137,8 @@ func (s *settleCheck) begin(w *World, within unit.Time, wasDisturbed bool) {
 	ids := w.MemberIDs()
 	for _, from := range ids {
 		for _, to := range ids {
-			if backlog := w.network.Backlog(w.now, from, to); backlog > s.maxTransferTime && s.areConnected(w, from, to) {
+			backlog := w.network.Backlog(w.now, from, to)
+			if backlog > s.maxTransferTime && s.areConnected(w, from, to) {
 				s.maxTransferTime = backlog
 			}
 		}

@@ -36,7 +36,8 @@ func (w *World) recoverUserPanic() {
 	wrapped, ok := x.(userPanic)
 	switch {
 	case !ok && w.config.RulesMayPanic:
-		w.violate(property.StateIsPossible, nil, "%s gets into a state that Raft rules out: %v", raft.Name(w.lastStepped), x)
+		w.violate(property.StateIsPossible, nil,
+			"%s gets into a state that Raft rules out: %v", raft.Name(w.lastStepped), x)
 		return
 	case !ok:
 		panic(x)

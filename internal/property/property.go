@@ -16,13 +16,13 @@ type Property struct {
 	// Meaning is one sentence, for readers who don't know Raft.
 	Meaning string
 	Scope   Scope
-	// IsLiveness is set if the property requires that something happens in time. All others require that something never
-	// happens.
+	// IsLiveness is set if the property requires that something happens in time. All others require that something
+	// never happens.
 	IsLiveness bool
 	// NeedsLeader is set if only a run with a leader can violate the property, so that any other run hasn't tested it.
 	NeedsLeader bool
-	// ExcusedBy has the mildest faults that can violate the property in a correct cluster. If one of those or a worse one
-	// has happened, a violation isn't blamed on Raft.
+	// ExcusedBy has the mildest faults that can violate the property in a correct cluster. If one of those or a worse
+	// one has happened, a violation isn't blamed on Raft.
 	ExcusedBy Fault
 	Evidence  Evidence
 }

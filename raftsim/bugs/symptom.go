@@ -23,7 +23,9 @@ func Symptoms() []Symptom {
 			[]string{property.Liveness, property.Stability, property.SyncedIsKept, property.ToleranceIsKept},
 		},
 		{"Members disagree", []string{property.LogMatching, property.StateMachineSafety}},
-		{"Clients get wrong responses", []string{property.Linearizability, property.LeaseIsKept, property.Fencing, property.WatchIsComplete}},
+		{"Clients get wrong responses", []string{
+			property.Linearizability, property.LeaseIsKept, property.Fencing, property.WatchIsComplete,
+		}},
 	}
 }
 

@@ -134,3 +134,15 @@ func TestInputAtRefusesWhatItCannotSave(t *testing.T) {
 		}
 	}
 }
+
+// A statement that is made from text can be edited like a parsed one, and an edit that doesn't apply loses nothing.
+func TestNewStatementKeepsItsParts(t *testing.T) {
+	if st := NewStatement("client A cas-counter n endpoint S5"); !st.Declares("A") {
+		t.Errorf("%v does not declare A", st)
+	}
+	for _, text := range []string{"seed 7", "client A nonsense"} {
+		if got := NewStatement(text).WithoutLimit().Text(); got != text {
+			t.Errorf("%q without a limit is %q", text, got)
+		}
+	}
+}

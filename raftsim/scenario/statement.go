@@ -135,8 +135,10 @@ func (s *Scenario) Has(keyword string) bool { return s.findLine(keyword) >= 0 }
 func NewStatement(text string) Statement {
 	keyword, args, _ := strings.Cut(text, " ")
 	if keyword == "client" || keyword == "rules" || keyword == "timing" {
-		if s, err := Parse(versionLine + "\n" + text + "\nrun 1s"); err == nil {
-			return s.statement(1)
+		// A client may name any member, since the scenario that it will join isn't known yet.
+		alone := fmt.Sprintf("%s\nmembers %d\n%s\nrun 1s", versionLine, action.MaxMembers, text)
+		if s, err := Parse(alone); err == nil {
+			return s.statement(2)
 		}
 	}
 	return Statement{Keyword: keyword, args: args}
@@ -254,10 +256,17 @@ func (st Statement) ExpectsVerdict() bool { return st.IsExpectation() && isAbout
 func (st Statement) Declares(client string) bool { return slices.Contains(st.parts.clients, client) }
 
 // WithoutLimit returns a `client` statement without the setting that stops its workload, if it has one.
-func (st Statement) WithoutLimit() Statement { return st.replaceSettings([]string{"requests", "rounds"}) }
+func (st Statement) WithoutLimit() Statement {
+	return st.replaceSettings([]string{"requests", "rounds"})
+}
 
-// replaceSettings returns a `client` or `rules` statement with the added settings in place of the named ones.
+// replaceSettings returns a `client` or `rules` statement with the added settings in place of the named ones. Any
+// other statement stays as it is, and so does an invalid one, which [Draft.Parse] will report.
 func (st Statement) replaceSettings(names []string, added ...namedText) Statement {
+	if st.parts.head == "" {
+		return st
+	}
+
 	isNamed := func(s namedText) bool { return slices.Contains(names, s.name) }
 	st.parts.settings = append(slices.DeleteFunc(slices.Clone(st.parts.settings), isNamed), added...)
 	st.args = st.parts.String()
@@ -269,7 +278,8 @@ func (p parts) String() string {
 }
 
 // Shortenings yields the settings that result from deleting up to three consecutive words after the keyword, most of
-// which won't be valid. It yields nothing for a rule, since deleting words would produce a different rule.
+// which won't be valid. It yields nothing for a rule, since deleting words would produce a different rule. The
+// results are only text: parse their Draft before asking about their clients or settings.
 func (st Statement) Shortenings() iter.Seq[Statement] {
 	const maxDeleted = 3
 	words := strings.Fields(st.args)

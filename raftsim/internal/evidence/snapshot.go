@@ -43,7 +43,7 @@ type Snapshot struct {
 	Pending []record.Op
 
 	// Replay repeats the run up to its violation, and calls observe after each step. It reports whether the run was the
-	// same, which the user's code can prevent. Those snapshots have only the fields above Safety.
+	// same, which the user's code can prevent. Those snapshots have only Now, Violation, Events, and Members.
 	Replay func(observe func(*Snapshot)) bool
 }
 

@@ -171,7 +171,8 @@ func (c *Checker) Elected(id raft.ID) *trace.Violation {
 	if !found {
 		c.leaders = slices.Insert(c.leaders, i, termLeader{term, id})
 	} else if other := c.leaders[i].leader; other != id {
-		v := newViolation(property.ElectionSafety, id, "%s and %s both lead term %d", raft.Name(other), raft.Name(id), term)
+		v := newViolation(property.ElectionSafety, id,
+			"%s and %s both lead term %d", raft.Name(other), raft.Name(id), term)
 		v.Members = append(v.Members, other)
 		return v
 	}

@@ -38,7 +38,8 @@ func (c *Checker) ConfigCommitted(id raft.ID, config *raft.Configuration) *trace
 // StopsAsRemoved checks that member id, which has concluded from its log that it was removed, is no longer a member.
 func (c *Checker) StopsAsRemoved(id raft.ID) *trace.Violation {
 	if c.config.IsMember(id) {
-		return newViolation(property.Liveness, id, "%s stops as if it were removed, but it is still a member", raft.Name(id))
+		return newViolation(property.Liveness, id,
+			"%s stops as if it were removed, but it is still a member", raft.Name(id))
 	}
 	return nil
 }

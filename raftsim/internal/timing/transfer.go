@@ -21,9 +21,9 @@ const Slack = 3
 // maxProbeBytes is the most data that package raft sends while it searches for the end of a member's log.
 const maxProbeBytes = 1 << 10
 
-// Limit returns how long the transfer may take over empty links. That is Slack times an estimate which assumes that each
-// message waits for the reply to the previous one: the size of the data divided by the bandwidth, plus one round trip
-// for each batch of entries or chunk of a snapshot.
+// Limit returns how long the transfer may take over empty links. That is Slack times an estimate which assumes that
+// each message waits for the reply to the previous one: the size of the data divided by the bandwidth, plus one round
+// trip for each batch of entries or chunk of a snapshot.
 func (t Transfer) Limit(there, back Path) unit.Time {
 	batches := min(t.Entries, t.Entries/t.BatchEntries+t.LogBytes/t.BatchBytes)
 	if there.Link.Reorder > 0 {
