@@ -68,7 +68,7 @@ func TestSend(t *testing.T) {
 
 // All methods report that a run has ended.
 func TestAfterViolation(t *testing.T) {
-	c := simtestutil.AccumulatorConfig(&simtestutil.Accumulator{Poison: 30})
+	c := accumulatorConfig(&simtestutil.Accumulator{Poison: 30})
 	c.Clients = append(c.Clients, raftsim.Client{Name: "ann", Manual: true, Timeout: unit.Second})
 	w := simtestutil.NewWorld(t, c)
 	if !w.RunWhile(func(*raftsim.World) bool { return true }, 10*unit.Second) || w.Violation() == nil {

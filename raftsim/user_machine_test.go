@@ -9,6 +9,8 @@ import (
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/machine"
+	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/internal/simtestutil"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/raftsim/unit"
@@ -16,7 +18,7 @@ import (
 
 // A user's state machine is replicated like the store, including snapshots.
 func TestUserMachine(t *testing.T) {
-	w := simtestutil.NewWorld(t, simtestutil.AccumulatorConfig(&simtestutil.Accumulator{}))
+	w := simtestutil.NewWorld(t, accumulatorConfig(&simtestutil.Accumulator{}))
 	installed := false
 	for next, ok := w.NextStepTime(); ok && next <= 12*unit.Second; next, ok = w.NextStepTime() {
 		w.Step()
@@ -55,7 +57,7 @@ func (unrestorable) Restore(string) (machine.StateMachine, error) { return nil, 
 
 // An error of Restore is not taken for a damaged disk.
 func TestUserMachineCannotRestore(t *testing.T) {
-	c := simtestutil.AccumulatorConfig(&simtestutil.Accumulator{})
+	c := accumulatorConfig(&simtestutil.Accumulator{})
 	c.Machine = unrestorable{c.Machine}
 	w := simtestutil.NewWorld(t, c)
 	w.RunUntil(12 * unit.Second)
@@ -77,7 +79,7 @@ func TestUserMachineAtFault(t *testing.T) {
 		{&simtestutil.Accumulator{Clones: new(int), Silent: true}, 10, `the state of S\d after index \d+ differs from another member's: its state machine saves "\d+", but S\d's saves "\d+"$`},
 		{&simtestutil.Accumulator{Clones: new(int), Silent: true}, 0, `^after index \d+ of the log, the state machine of S\d saves "\d+", but S\d's saves "\d+"$`},
 	} {
-		c := simtestutil.AccumulatorConfig(test.machine)
+		c := accumulatorConfig(test.machine)
 		c.Snapshots.Every = test.snapshots
 		w := simtestutil.NewWorld(t, c)
 		w.RunUntil(12 * unit.Second)
@@ -89,4 +91,29 @@ func TestUserMachineAtFault(t *testing.T) {
 			t.Error("the run continues")
 		}
 	}
+}
+
+// adder is a workload that sends the numbers from 1 to limit to an Accumulator.
+type adder struct{ n, limit int }
+
+// Next implements raftsim.Workload. It returns a command that adds the next number, or false once a.limit is passed.
+func (a *adder) Next(*raftsim.Turn) (kv.Request, bool) {
+	a.n++
+	return kv.CommandRequest{Command: strconv.Itoa(a.n)}, a.n <= a.limit
+}
+
+func (a *adder) Clone() raftsim.Workload { return new(*a) }
+
+// accumulatorConfig returns a run that replicates m, in which one member needs a snapshot to catch up.
+func accumulatorConfig(m *simtestutil.Accumulator) raftsim.Config {
+	c := raftsim.DefaultConfig(3)
+	c.Machine = m
+	c.Snapshots = raftsim.Snapshots{Every: 10, Keep: 2, Chunk: 100}
+	c.Clients = []raftsim.Client{{Name: "a", Workload: &adder{limit: 50}, Timeout: unit.Second}}
+	c.Schedule = []action.Scheduled{
+		{At: 100 * unit.Millisecond, Action: action.Crash{Member: 2}},
+		{At: unit.Second, Action: action.Restart{}},
+		{At: 2 * unit.Second, Action: action.Settle{Within: 10 * unit.Second}},
+	}
+	return c
 }

@@ -38,7 +38,7 @@ func BenchmarkBusy(b *testing.B) {
 	events := int64(0)
 	ops := 0
 	for b.Loop() {
-		w := simtestutil.BusyWorld(b)
+		w := busyWorld(b)
 		w.RunUntil(2 * unit.Second)
 		events += w.Steps()
 		ops += w.Record().NumOps()
@@ -153,3 +153,14 @@ func BenchmarkCheckpoint(b *testing.B) {
 }
 
 var checkpoints []*World
+
+// busyWorld returns a cluster of five members with ten clients that put as fast as they can.
+func busyWorld(b *testing.B) *World {
+	c := DefaultConfig(5)
+	for i := range 10 {
+		c.Clients = append(c.Clients, Client{
+			Name: fmt.Sprint(i), Timeout: unit.Second, Workload: &simtestutil.Putter{Key: fmt.Sprint("k", i)},
+		})
+	}
+	return simtestutil.NewWorld(b, c)
+}

@@ -2,7 +2,6 @@ package simtestutil
 
 import (
 	"fmt"
-	"testing"
 
 	"pgregory.net/rapid"
 
@@ -90,15 +89,4 @@ func TriggerConfig() raftsim.Config {
 		})
 	}
 	return c
-}
-
-// BusyWorld returns a cluster of five members with ten clients that put as fast as they can.
-func BusyWorld(b *testing.B) *raftsim.World {
-	c := raftsim.DefaultConfig(5)
-	for i := range 10 {
-		c.Clients = append(c.Clients, raftsim.Client{
-			Name: fmt.Sprint(i), Timeout: unit.Second, Workload: &Putter{Key: fmt.Sprint("k", i)},
-		})
-	}
-	return NewWorld(b, c)
 }

@@ -7,8 +7,6 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/machine"
 	"github.com/castaway-kv/castaway/raftsim"
-	"github.com/castaway-kv/castaway/raftsim/action"
-	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // Putter is a workload that endlessly puts 1, 2, 3, … to Key, and ignores the responses.
@@ -80,29 +78,4 @@ func (m *Accumulator) Restore(state string) (machine.StateMachine, error) {
 	var err error
 	c.sum, err = strconv.Atoi(state)
 	return &c, err
-}
-
-// adder is a workload that sends the numbers from 1 to limit to an Accumulator.
-type adder struct{ n, limit int }
-
-// Next implements raftsim.Workload. It returns a command that adds the next number, or false once a.limit is passed.
-func (a *adder) Next(*raftsim.Turn) (kv.Request, bool) {
-	a.n++
-	return kv.CommandRequest{Command: strconv.Itoa(a.n)}, a.n <= a.limit
-}
-
-func (a *adder) Clone() raftsim.Workload { return new(*a) }
-
-// AccumulatorConfig returns a run that replicates m, in which one member needs a snapshot to catch up.
-func AccumulatorConfig(m *Accumulator) raftsim.Config {
-	c := raftsim.DefaultConfig(3)
-	c.Machine = m
-	c.Snapshots = raftsim.Snapshots{Every: 10, Keep: 2, Chunk: 100}
-	c.Clients = []raftsim.Client{{Name: "a", Workload: &adder{limit: 50}, Timeout: unit.Second}}
-	c.Schedule = []action.Scheduled{
-		{At: 100 * unit.Millisecond, Action: action.Crash{Member: 2}},
-		{At: unit.Second, Action: action.Restart{}},
-		{At: 2 * unit.Second, Action: action.Settle{Within: 10 * unit.Second}},
-	}
-	return c
 }
