@@ -4,8 +4,9 @@ import (
 	"fmt"
 	"math"
 
-	"github.com/castaway-kv/castaway/internal/property"
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/internal/mix"
+	"github.com/castaway-kv/castaway/internal/property"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
@@ -92,7 +93,7 @@ func disturb(w *raftsim.World, rng mix.Source) {
 		_ = w.Schedule(action.Scheduled{At: w.Now() + 1, Action: a}) // invalid actions are skipped
 	}
 	inFlight := w.Inspector().InFlight()
-	for _, m := range inFlight[:min(len(inFlight), maxHeadStart)] { // a congested link can hold thousands
+	for _, m := range lists.First(inFlight, maxHeadStart) { // a congested link can hold thousands
 		if m.Message != nil && rng("message", 4) == 0 {
 			schedule(action.MessageFault{Fault: rng.Pick("fault", action.Drop, action.Deliver), Message: m.Name})
 		}

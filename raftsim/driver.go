@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/record"
 )
@@ -64,7 +65,7 @@ func (d Driver) ActionsDone() int { return d.world.actionsDone }
 // faults, because the lease expiry check takes them into account.
 func (d Driver) ForgetActions() {
 	w := d.world
-	kept := slices.DeleteFunc(slices.Clone(w.config.Schedule[:w.actionsDone]), func(s action.Scheduled) bool {
+	kept := lists.Without(w.config.Schedule[:w.actionsDone], func(s action.Scheduled) bool {
 		_, changesMembers := action.Innermost(s.Action).(action.Reconfigure)
 		return !changesMembers && !action.ChangesClock(s.Action)
 	})

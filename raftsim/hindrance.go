@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/castaway-kv/castaway/internal/english"
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim/action"
 )
@@ -56,11 +57,7 @@ func (o obstacle) equal(other obstacle) bool {
 
 // describeObstacles returns a clause for each obstacle, such as "S1 S2 are down; S3 can't reach S4".
 func (w *World) describeObstacles(obstacles []obstacle) string {
-	var clauses []string
-	for _, o := range obstacles {
-		clauses = append(clauses, w.describeObstacle(o))
-	}
-	return strings.Join(clauses, "; ")
+	return strings.Join(lists.Map(obstacles, w.describeObstacle), "; ")
 }
 
 func (w *World) describeObstacle(o obstacle) string {
@@ -105,10 +102,10 @@ func (w *World) hindrances(awaited []raft.ID) []obstacle {
 
 // hindrancesWith is hindrances for the given leader, which is zero for none. The result may be empty.
 func (w *World) hindrancesWith(leader raft.State, awaited []raft.ID) (found []obstacle) {
-	ids := selectIDs(w.MemberIDs(), func(id raft.ID) bool { return id == leader.ID || slices.Contains(awaited, id) })
+	ids := lists.Filter(w.MemberIDs(), func(id raft.ID) bool { return id == leader.ID || slices.Contains(awaited, id) })
 
 	add := func(state obstacleKind, applies func(raft.ID) bool) {
-		if list := selectIDs(ids, applies); len(list) > 0 {
+		if list := lists.Filter(ids, applies); len(list) > 0 {
 			found = append(found, obstacle{kind: state, members: list})
 		}
 	}
@@ -167,7 +164,7 @@ func (w *World) linkFault(from, to raft.ID) obstacleKind {
 func (w *World) faultyLinks(ids []raft.ID, leader raft.ID) (found []obstacle) {
 	for _, fault := range []obstacleKind{blockedLink, flappingLink, lossyLink, slowLink} {
 		receivers := func(from raft.ID) []raft.ID {
-			return selectIDs(ids, func(to raft.ID) bool {
+			return lists.Filter(ids, func(to raft.ID) bool {
 				matters := leader == 0 || leader == from || leader == to
 				return matters && from != to && w.linkFault(from, to) == fault
 			})
@@ -178,16 +175,11 @@ func (w *World) faultyLinks(ids []raft.ID, leader raft.ID) (found []obstacle) {
 			if len(to) == 0 {
 				continue
 			}
-			senders := selectIDs(ids, func(other raft.ID) bool { return slices.Equal(receivers(other), to) })
+			senders := lists.Filter(ids, func(other raft.ID) bool { return slices.Equal(receivers(other), to) })
 			if from == senders[0] {
 				found = append(found, obstacle{fault, senders, to})
 			}
 		}
 	}
 	return found
-}
-
-// selectIDs returns the IDs that satisfy a condition.
-func selectIDs(ids []raft.ID, condition func(raft.ID) bool) []raft.ID {
-	return slices.DeleteFunc(slices.Clone(ids), func(id raft.ID) bool { return !condition(id) })
 }

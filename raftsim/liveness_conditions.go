@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim/internal/safety"
 	"github.com/castaway-kv/castaway/raftsim/internal/timing"
@@ -36,7 +37,7 @@ func (s *settleCheck) livenessExemption(w *World) exemption {
 
 // describeFaults returns clauses such as "; S1 has a wrong clock; S3 is isolated", for the members of the cluster.
 func describeFaults(w *World) (text string) {
-	members := selectIDs(w.MemberIDs(), w.isMember)
+	members := lists.Filter(w.MemberIDs(), w.isMember)
 	for _, id := range members {
 		if w.host(id).hasClockFault {
 			text += "; " + raft.Name(id) + " has a wrong clock"
@@ -156,7 +157,7 @@ func runningMembers(w *World) []raft.ID {
 
 // peersInContact returns id, and the running members with which it can exchange at least some messages.
 func peersInContact(w *World, id raft.ID) []raft.ID {
-	return selectIDs(runningMembers(w), func(other raft.ID) bool {
+	return lists.Filter(runningMembers(w), func(other raft.ID) bool {
 		return w.mayDeliver(id, other) && w.mayDeliver(other, id)
 	})
 }
@@ -169,7 +170,7 @@ func (s *settleCheck) connectedMajority(w *World, candidates []raft.ID) []raft.I
 	}
 
 	for _, a := range candidates {
-		peers := selectIDs(candidates, func(b raft.ID) bool { return s.areConnected(w, a, b) })
+		peers := lists.Filter(candidates, func(b raft.ID) bool { return s.areConnected(w, a, b) })
 		if len(peers) == len(candidates) {
 			continue
 		}
@@ -184,7 +185,7 @@ func (s *settleCheck) connectedMajority(w *World, candidates []raft.ID) []raft.I
 	if !canElect(w, candidates) {
 		return nil
 	}
-	return selectIDs(candidates, w.isMember)
+	return lists.Filter(candidates, w.isMember)
 }
 
 // areConnected reports whether no fault hinders members a and b, or the messages between them. They may be the same.
@@ -237,7 +238,7 @@ func (s *settleCheck) hasLostQuorum(w *World) bool {
 // Otherwise they may have to stay without a leader: after a detected loss, Raft gives up availability for safety.
 func canElect(w *World, group []raft.ID) bool {
 	// Lost is zero unless the member knows that it is missing entries.
-	intact := selectIDs(group, func(id raft.ID) bool { return w.host(id).core().State().Lost == raft.Position{} })
+	intact := lists.Filter(group, func(id raft.ID) bool { return w.host(id).core().State().Lost == raft.Position{} })
 
 	// Members can disagree on the configuration. Each one that is in use needs a quorum.
 	for _, id := range group {
@@ -254,16 +255,13 @@ func canElect(w *World, group []raft.ID) bool {
 // learners never campaign (etcd#10998). Removed members do campaign (thesis §4.2.2).
 func canWinElection(w *World, id raft.ID, intactMembers []raft.ID) bool {
 	n := w.host(id).replica.Node()
-	var votes []raft.ID
-	for _, other := range intactMembers {
-		if raft.UpToDate(n.Last(), w.host(other).replica.Node().Last()) {
-			votes = append(votes, other)
-		}
-	}
+	votes := lists.Filter(intactMembers, func(other raft.ID) bool {
+		return raft.UpToDate(n.Last(), w.host(other).replica.Node().Last())
+	})
 	return !slices.Contains(n.Members().Learners, id) && safety.IsQuorum(votes, n.Members())
 }
 
 // without returns the members of list that are not excluded.
 func without(list, excluded []raft.ID) []raft.ID {
-	return selectIDs(list, func(id raft.ID) bool { return !slices.Contains(excluded, id) })
+	return lists.Without(list, func(id raft.ID) bool { return slices.Contains(excluded, id) })
 }

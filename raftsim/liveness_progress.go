@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim/internal/safety"
 	"github.com/castaway-kv/castaway/raftsim/internal/timing"
@@ -68,10 +69,10 @@ func (s *settleCheck) observeLeadership(w *World) {
 		}
 	}
 
-	l.connected = selectIDs(l.config.Members(), func(id raft.ID) bool { return s.areConnected(w, l.leader, id) })
+	l.connected = lists.Filter(l.config.Members(), func(id raft.ID) bool { return s.areConnected(w, l.leader, id) })
 	l.hasQuorum = l.leader != 0 && safety.IsQuorum(l.connected, l.config)
 	if l.leader != 0 && !l.hasQuorum {
-		l.connected = selectIDs(peersInContact(w, l.leader), l.config.IsMember)
+		l.connected = lists.Filter(peersInContact(w, l.leader), l.config.IsMember)
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/trace"
@@ -140,7 +141,7 @@ func (w *World) dropSupersededChange() {
 				a.Remove = slices.Concat(a.Remove, o.changes[0].Remove)
 			}
 			// The canceled change has already removed its learners.
-			a.Remove = slices.DeleteFunc(slices.Clone(a.Remove), func(t action.Target) bool {
+			a.Remove = lists.Without(a.Remove, func(t action.Target) bool {
 				return !w.safety.Config().IsMember(raft.ID(t))
 			})
 			o.changes[0] = a
@@ -163,7 +164,7 @@ func (w *World) traceObstacle() {
 
 	// A list that only lacks the last obstacles of the previous one gives no new reason.
 	found := w.changeObstacles()
-	if !slices.EqualFunc(found, o.reported[:min(len(found), len(o.reported))], obstacle.equal) {
+	if !slices.EqualFunc(found, lists.First(o.reported, len(found)), obstacle.equal) {
 		o.reported = found
 		reason := errors.New(w.describeObstacles(found))
 		w.emit(trace.Event{Kind: trace.ReconfigureBlocked, Action: o.changes[0], Err: reason})
@@ -200,7 +201,7 @@ func (w *World) changeObstacles() []obstacle {
 // laggingLearners returns the learners that hold up their promotion by leader: those that have not acknowledged the
 // membership change itself, or else the slowest. Under load, even a healthy one lacks the newest entries.
 func laggingLearners(leader *raft.State) (lagging []raft.ID) {
-	learners := slices.DeleteFunc(slices.Clone(leader.Followers), func(f raft.FollowerState) bool {
+	learners := lists.Without(leader.Followers, func(f raft.FollowerState) bool {
 		return !slices.Contains(leader.Members.Promoting, f.ID) || f.Match == leader.Last.Index
 	})
 	for _, f := range learners {

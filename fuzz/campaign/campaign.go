@@ -7,6 +7,7 @@ import (
 
 	"github.com/castaway-kv/castaway/fuzz"
 	"github.com/castaway-kv/castaway/fuzz/generate"
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/linearize/crosscheck"
 	"github.com/castaway-kv/castaway/raftsim/bugs"
@@ -266,7 +267,7 @@ func minimizeCorpus(corpus []CorpusEntry) (list []CorpusEntry) {
 			list = append(list, corpus[i])
 		}
 	}
-	return list[:min(len(list), maxCorpus/2)]
+	return lists.First(list, maxCorpus/2)
 }
 
 // Load runs x and adds it to the corpus if it passes and reaches new coverage.

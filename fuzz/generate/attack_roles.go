@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/castaway-kv/castaway/fuzz"
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
@@ -124,7 +125,7 @@ func deliverSome(memberOf func(action.MessageName) raft.ID) injection {
 		}
 		if len(byKind) > 0 && in.rng.OneInThree("one kind") {
 			names := in.rng.Pick("kind", byKind...)
-			chosen = names[:min(len(names), 4)]
+			chosen = lists.First(names, 4)
 		}
 
 		for _, name := range chosen {

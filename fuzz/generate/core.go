@@ -1,9 +1,8 @@
 package generate
 
 import (
-	"slices"
-
 	"github.com/castaway-kv/castaway/fuzz"
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/replica"
@@ -29,14 +28,14 @@ func (k *Core) Apply(x *fuzz.Case) {
 		k.Restrict(&x.Config)
 	}
 	x.Config.Core = k.Restore
-	x.Config.Schedule = slices.DeleteFunc(slices.Clone(x.Config.Schedule), func(s action.Scheduled) bool {
-		return !k.allows(s.Action)
+	x.Config.Schedule = lists.Filter(x.Config.Schedule, func(s action.Scheduled) bool {
+		return k.allows(s.Action)
 	})
 
 	// An action may name a member that is no longer added.
 	scope := x.Config.Scope()
-	x.Config.Schedule = slices.DeleteFunc(slices.Clone(x.Config.Schedule), func(s action.Scheduled) bool {
-		return s.Validate(scope) != nil
+	x.Config.Schedule = lists.Filter(x.Config.Schedule, func(s action.Scheduled) bool {
+		return s.Validate(scope) == nil
 	})
 }
 

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/castaway-kv/castaway/fuzz"
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
@@ -98,7 +99,7 @@ func (s *scheduleBuilder) recoverCluster(end unit.Time) {
 // other fault beyond the model, because that would excuse them.
 func corruption(p *Profile, rng Source) fuzz.Case {
 	within := *p
-	within.features = slices.DeleteFunc(slices.Clone(p.features), func(f feature) bool {
+	within.features = lists.Without(p.features, func(f feature) bool {
 		return slices.Contains([]feature{lostSyncs, diskDamage, wipes, clockFaults, paperRules}, f)
 	})
 	c := Case(&within, rng)
@@ -143,7 +144,7 @@ func (s *scheduleBuilder) corruptValues(w *raftsim.World) bool {
 	// The keys differ, because a second flip would repair a value. The member would then save the same snapshot twice,
 	// which the simulated disk does not do atomically.
 	pairs = pairs[s.rng("first key", len(pairs)):]
-	for _, pair := range pairs[:min(len(pairs), 1+s.rng("corrupt values", 3))] {
+	for _, pair := range lists.First(pairs, 1+s.rng("corrupt values", 3)) {
 		s.add(action.CorruptValue{Member: action.Target(id), Key: pair.Key})
 	}
 	return true

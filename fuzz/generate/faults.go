@@ -3,6 +3,7 @@ package generate
 import (
 	"slices"
 
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
@@ -34,7 +35,7 @@ func randomPace(rng Source) int { return 50 << rng("pace", 5) }
 // most maxPause milliseconds apart.
 func randomSchedule(rng Source, s *featureSet, c *raftsim.Config, end unit.Time, maxPause int) []action.Scheduled {
 	x := scheduleBuilder{rng: rng, config: c, newestID: c.Members, actions: c.Schedule}
-	possible := slices.DeleteFunc(slices.Clone(faults), func(f faultGenerator) bool { return !s[f.feature] })
+	possible := lists.Filter(faults, func(f faultGenerator) bool { return s[f.feature] })
 	for len(possible) > 0 {
 		x.at += millis(rng, "pause", 1, maxPause)
 		if x.at >= end {

@@ -1,8 +1,7 @@
 package generate
 
 import (
-	"slices"
-
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
@@ -34,7 +33,7 @@ func releaseHeld(in injector) { in.release(in.held) }
 func releaseTo(x memberSelector) injection {
 	return func(in injector) {
 		id := in.resolve(x)
-		in.release(slices.DeleteFunc(slices.Clone(in.held), func(m action.MessageName) bool { return m.To != id }))
+		in.release(lists.Filter(in.held, func(m action.MessageName) bool { return m.To == id }))
 	}
 }
 

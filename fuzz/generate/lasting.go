@@ -3,6 +3,7 @@ package generate
 import (
 	"slices"
 
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/unit"
@@ -19,8 +20,8 @@ func AddLastingFaults(p *Profile, rng Source, c *raftsim.Config) {
 	if o := &c.Options; o.PreVote && o.CheckQuorum && o.Stickiness {
 		kinds = slices.Concat(cleanFaults, partialFaults, partialFaults)
 	}
-	kinds = slices.DeleteFunc(slices.Clone(kinds), func(f lastingFault) bool {
-		return !slices.Contains(p.features, f.feature)
+	kinds = lists.Filter(kinds, func(f lastingFault) bool {
+		return slices.Contains(p.features, f.feature)
 	})
 
 	for i := range (c.Members - 1) / 2 {

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/castaway-kv/castaway/fuzz"
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/kvgen"
 	"github.com/castaway-kv/castaway/raftsim"
@@ -60,8 +61,8 @@ func Store(p *Profile, rng Source) fuzz.Case {
 func removeWorkloads(c *raftsim.Config) {
 	c.Clients = slices.DeleteFunc(c.Clients, func(x raftsim.Client) bool { return !x.Manual })
 	scope := c.Scope()
-	c.Schedule = slices.DeleteFunc(slices.Clone(c.Schedule[:len(c.Schedule)-1]), func(s action.Scheduled) bool {
-		return s.Validate(scope) != nil
+	c.Schedule = lists.Filter(c.Schedule[:len(c.Schedule)-1], func(s action.Scheduled) bool {
+		return s.Validate(scope) == nil
 	})
 }
 

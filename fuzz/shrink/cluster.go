@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/castaway-kv/castaway/fuzz"
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
@@ -67,8 +68,8 @@ func dropInvalidActions(c *fuzz.Case) {
 
 	whole := c.Config // the scope refers to the schedule as it is now
 	scope := whole.Scope()
-	c.Config.Schedule = slices.DeleteFunc(slices.Clone(whole.Schedule), func(x action.Scheduled) bool {
-		return x.Validate(scope) != nil
+	c.Config.Schedule = lists.Filter(whole.Schedule, func(x action.Scheduled) bool {
+		return x.Validate(scope) == nil
 	})
 }
 

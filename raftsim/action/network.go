@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/raftsim/random"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
@@ -42,10 +43,7 @@ func (a Partition) retarget(r renamer) Action {
 type MultiPartition struct{ Parts [][]Target }
 
 func (a MultiPartition) String() string {
-	var parts []string
-	for _, part := range a.Parts {
-		parts = append(parts, FormatTargets(part))
-	}
+	parts := lists.Map(a.Parts, FormatTargets)
 	return "partition " + strings.Join(parts, " | ")
 }
 

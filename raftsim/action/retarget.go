@@ -1,5 +1,7 @@
 package action
 
+import "github.com/castaway-kv/castaway/internal/lists"
+
 // Targets returns the members that a names, which are those that Retarget would replace.
 func Targets(a Action) (list []Target) {
 	Retarget(a, func(t Target) Target {
@@ -30,9 +32,4 @@ func (r renamer) one(t Target) Target {
 }
 
 // all returns the replacements of the members in a new list.
-func (r renamer) all(members []Target) (renamed []Target) {
-	for _, t := range members {
-		renamed = append(renamed, r(t))
-	}
-	return renamed
-}
+func (r renamer) all(members []Target) []Target { return lists.Map(members, r) }

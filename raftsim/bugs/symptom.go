@@ -3,6 +3,7 @@ package bugs
 import (
 	"slices"
 
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/internal/property"
 )
 
@@ -32,5 +33,5 @@ func Symptoms() []Symptom {
 // Bugs returns the known bugs whose example scenario has the symptom.
 func (s Symptom) Bugs() []Bug {
 	isOther := func(b Bug) bool { return !slices.Contains(s.Properties, b.Violates) }
-	return slices.DeleteFunc(slices.Clone(All()), isOther)
+	return lists.Without(All(), isOther)
 }

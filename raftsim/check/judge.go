@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/castaway-kv/castaway/internal/english"
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/internal/property"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/linearize/crosscheck"
@@ -200,7 +201,7 @@ func (f *Facts) judgeRequests() (checks List) {
 func formatRequests(requests []action.Invoke) string {
 	const maxListed = 3
 	var list []string
-	for _, a := range requests[:min(len(requests), maxListed)] {
+	for _, a := range lists.First(requests, maxListed) {
 		list = append(list, fmt.Sprintf("“%s: %v”", a.Client, a.Request))
 	}
 	if more := len(requests) - len(list); more > 0 {

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raftsim"
 )
@@ -142,5 +143,5 @@ func (l List) Failure() *Check {
 
 // Notable returns the checks that aren't routine.
 func (l List) Notable() List {
-	return slices.DeleteFunc(slices.Clone(l), func(c Check) bool { return c.IsRoutine })
+	return lists.Without(l, func(c Check) bool { return c.IsRoutine })
 }

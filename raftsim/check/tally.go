@@ -5,6 +5,7 @@ import (
 	"strconv"
 
 	"github.com/castaway-kv/castaway/internal/english"
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/linearize"
 )
 
@@ -106,7 +107,7 @@ func (g GapGroup) String() string {
 func FormatSeeds(seeds []uint64) string {
 	const maxListed = 10
 	var list []string
-	for _, seed := range seeds[:min(len(seeds), maxListed)] {
+	for _, seed := range lists.First(seeds, maxListed) {
 		list = append(list, strconv.FormatUint(seed, 10))
 	}
 	if more := len(seeds) - len(list); more > 0 {

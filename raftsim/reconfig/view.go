@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/castaway-kv/castaway/internal/english"
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim/action"
@@ -38,14 +39,9 @@ type View struct {
 
 func quorum(voters int) int { return voters/2 + 1 }
 
-// filter returns the members that satisfy a condition.
-func filter(members []raft.ID, condition func(raft.ID) bool) []raft.ID {
-	return slices.DeleteFunc(slices.Clone(members), func(id raft.ID) bool { return !condition(id) })
-}
-
 // connectedVoters counts the voters to which Self has been connected for the given time.
 func (v View) connectedVoters(duration unit.Time) int {
-	return len(filter(v.Config.Voters, func(id raft.ID) bool { return v.IsConnected(id, duration) }))
+	return len(lists.Filter(v.Config.Voters, func(id raft.ID) bool { return v.IsConnected(id, duration) }))
 }
 
 // HasQuorum reports whether Self has been connected to a majority of the voters for the given time.
@@ -66,7 +62,7 @@ func (v View) MayAdd(isLearner bool) error {
 
 	// etcd checks that enough voters have started, and then that enough are connected. A learner does not raise the
 	// quorum, but etcd exempts it only from the first check.
-	if !isLearner && len(filter(voters, v.HasStarted)) < needed {
+	if !isLearner && len(lists.Filter(voters, v.HasStarted)) < needed {
 		return v.refuseAsNotStarted(premise, voters)
 	}
 	if v.connectedVoters(healthInterval) >= needed {
@@ -81,7 +77,7 @@ func (v View) MayAdd(isLearner bool) error {
 // MayRemove returns [replica.ErrNoVoter] or [ErrUnhealthy] if the cluster would have no quorum without a member. It
 // accepts an unknown ID, because Self may not have heard of that member yet.
 func (v View) MayRemove(id raft.ID) error {
-	rest := filter(v.Config.Voters, func(other raft.ID) bool { return other != id })
+	rest := lists.Filter(v.Config.Voters, func(other raft.ID) bool { return other != id })
 	needed := quorum(len(rest))
 	premise := fmt.Sprintf("without %s, a quorum is %d of %d", raft.Name(id), needed, len(rest))
 
@@ -90,7 +86,7 @@ func (v View) MayRemove(id raft.ID) error {
 		return nil
 	case len(rest) == 0:
 		return refuse(replica.ErrNoVoter, "a cluster needs at least one voter")
-	case len(filter(rest, v.HasStarted)) < needed:
+	case len(lists.Filter(rest, v.HasStarted)) < needed:
 		return v.refuseAsNotStarted(premise, rest)
 	case !v.Config.IsMember(id) || !v.IsConnected(id, 0): // the current quorum does not rely on that member
 		return nil
@@ -103,7 +99,7 @@ func (v View) MayRemove(id raft.ID) error {
 
 // refuseAsNotStarted names the voters that have never started. premise says which quorum the change would need.
 func (v View) refuseAsNotStarted(premise string, voters []raft.ID) error {
-	missing := filter(voters, func(id raft.ID) bool { return !v.HasStarted(id) })
+	missing := lists.Filter(voters, func(id raft.ID) bool { return !v.HasStarted(id) })
 	return refuse(replica.ErrNoVoter, "%s; %s never started", premise, formatNames(missing))
 }
 
@@ -132,11 +128,7 @@ func (v View) refuseAsUnhealthy(premise string) error {
 
 // formatNames returns a list such as "S1, S2, and S3".
 func formatNames(members []raft.ID) string {
-	var names []string
-	for _, id := range members {
-		names = append(names, raft.Name(id))
-	}
-	return english.List(names)
+	return english.List(lists.Map(members, raft.Name))
 }
 
 // MayPromote returns [kv.ErrMemberNotFound], [kv.ErrMemberNotLearner] or [ErrLearnerNotReady] unless id is a learner

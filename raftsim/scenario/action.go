@@ -65,14 +65,6 @@ var (
 	timedKeywords = append(slices.Clip(actionNames), keywordsOf(lessonStatements)...)
 )
 
-func namesOf[T any](list []T, name func(T) string) []string {
-	names := make([]string, len(list))
-	for i := range list {
-		names[i] = name(list[i])
-	}
-	return names
-}
-
 // ParseAction parses text as an action, such as `crash S2` or `client you@S1 get counter`, for a cluster with
 // numMembers members. It does not check that a named client exists; Scenario.WithAction does.
 func ParseAction(text string, numMembers int) (action.Action, error) {

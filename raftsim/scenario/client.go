@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/castaway-kv/castaway/internal/english"
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/internal/syntax"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
@@ -357,5 +358,5 @@ func findClientKind(keyword string) *clientKind {
 }
 
 func workloadNames() []string {
-	return namesOf(workloads, func(x clientKind) string { return x.keyword })
+	return lists.Map(workloads, func(x clientKind) string { return x.keyword })
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
@@ -143,7 +144,7 @@ func (d Draft) With(statements ...Statement) Draft {
 // Without returns d without the statements that match.
 func (d Draft) Without(matches func(Statement) bool) Draft {
 	for _, section := range []*[]Statement{&d.Setup, &d.Timed, &d.Checks} {
-		*section = slices.DeleteFunc(slices.Clone(*section), matches)
+		*section = lists.Without(*section, matches)
 	}
 	return d
 }

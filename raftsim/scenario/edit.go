@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/internal/syntax"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/bugs"
@@ -170,7 +171,7 @@ func parseRuleExpression(r *parser, name string) (statement string, err error) {
 }
 
 func bugNames() []string {
-	return namesOf(bugs.All(), func(x bugs.Bug) string { return x.Name })
+	return lists.Map(bugs.All(), func(x bugs.Bug) string { return x.Name })
 }
 
 // injectBug applies the bug named by the `bug` statement, if any, to s.config.
@@ -201,7 +202,7 @@ func (s *Scenario) WithoutBug() *Scenario {
 	if s.bug == "" {
 		return s
 	}
-	return s.mustParse(slices.DeleteFunc(slices.Clone(s.lines), func(l line) bool {
+	return s.mustParse(lists.Without(s.lines, func(l line) bool {
 		return l.is("bug") || l.is("rule")
 	}))
 }

@@ -202,27 +202,24 @@ const storeIsNotCurrent = "no running member has applied all committed entries"
 // parseExpectValue reads the rest of `expect value KEY VALUE`: a key's value at the end of the run.
 func parseExpectValue(r *parser) (expectation, error) {
 	key, want, err := parseKeyValue(r)
-	return expectation{quoteWords(key, want), func(run *Result) finding {
-		if !run.World.Inspector().IsStoreCurrent() {
-			return notChecked(storeIsNotCurrent)
-		}
-		if value, ok := run.finalValue(key); ok {
-			return found("it is "+syntax.Quote(value), value == want)
-		}
-		return found("there is no such key", false)
-	}}, err
+	return expectation{quoteWords(key, want), checkFinalValue(key, &want)}, err
 }
 
 // parseExpectAbsent reads the rest of `expect absent KEY`: the key must not exist at the end of the run.
 func parseExpectAbsent(r *parser) (expectation, error) {
 	key, err := r.NonEmpty("a key")
-	return expectation{kv.Quote(key), func(run *Result) finding {
+	return expectation{kv.Quote(key), checkFinalValue(key, nil)}, err
+}
+
+// checkFinalValue returns a check that key ends up with the value want or, if that is nil, doesn't exist.
+func checkFinalValue(key string, want *string) func(*Result) finding {
+	return func(run *Result) finding {
 		if !run.World.Inspector().IsStoreCurrent() {
 			return notChecked(storeIsNotCurrent)
 		}
 		if value, ok := run.finalValue(key); ok {
-			return found("it is "+syntax.Quote(value), false)
+			return found("it is "+syntax.Quote(value), want != nil && value == *want)
 		}
-		return found("there is no such key", true)
-	}}, err
+		return found("there is no such key", want == nil)
+	}
 }

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
@@ -174,7 +175,7 @@ func (s goalStep) canonicalText() string {
 		return words
 	}
 
-	words := "is " + strings.Join(namesOf(s.state, func(c condition) string { return c.text }), " and ")
+	words := "is " + strings.Join(lists.Map(s.state, func(c condition) string { return c.text }), " and ")
 	if s.minDuration > 0 {
 		words += " for " + s.minDuration.String()
 	}
@@ -192,7 +193,7 @@ func (g *Goal) String() string {
 
 // Steps returns the events and states that g requires, in the syntax of a `goal` line.
 func (g *Goal) Steps() string {
-	return strings.Join(namesOf(g.steps, goalStep.canonicalText), " then ")
+	return strings.Join(lists.Map(g.steps, goalStep.canonicalText), " then ")
 }
 
 // parseHintStatement reads the rest of `hint TEXT`, which adds a hint to the preceding `goal` line.

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/internal/syntax"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raftsim"
@@ -60,7 +61,7 @@ type keywordParser[T any] struct {
 }
 
 func keywordsOf[T any](table []keywordParser[T]) []string {
-	return namesOf(table, func(k keywordParser[T]) string { return k.keyword })
+	return lists.Map(table, func(k keywordParser[T]) string { return k.keyword })
 }
 
 // parseEnum reads the name of one of values. kind describes it in errors.
@@ -85,7 +86,7 @@ func inKeyword(keyword string, err error) error {
 func joinWords(words ...string) string { return strings.TrimSuffix(strings.Join(words, " "), " ") }
 
 // quoteWords joins words with blanks, and quotes those that need it.
-func quoteWords(words ...string) string { return joinWords(namesOf(words, kv.Quote)...) }
+func quoteWords(words ...string) string { return joinWords(lists.Map(words, kv.Quote)...) }
 
 // statementKind describes the statements that begin with one keyword.
 type statementKind struct {
@@ -283,7 +284,7 @@ func findStatementKind(keyword string) (*statementKind, error) {
 }
 
 func statementKeywords() []string {
-	return namesOf(statementKinds, func(x statementKind) string { return x.keyword })
+	return lists.Map(statementKinds, func(x statementKind) string { return x.keyword })
 }
 
 // build parses s.lines into s and validates the result. It makes several passes, to allow forward references.

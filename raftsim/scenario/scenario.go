@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/random"
@@ -114,5 +115,5 @@ func (s *Scenario) parseTime(text string) (unit.Time, error) {
 }
 
 func (s *Scenario) clientNames() []string {
-	return namesOf(s.config.Clients, func(x raftsim.Client) string { return x.Name })
+	return lists.Map(s.config.Clients, func(x raftsim.Client) string { return x.Name })
 }

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/internal/syntax"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raftsim/unit"
@@ -77,7 +78,7 @@ func flagSetting(name string, field *bool) setting {
 }
 
 func settingNames(settings []setting) []string {
-	return namesOf(settings, func(x setting) string { return x.name })
+	return lists.Map(settings, func(x setting) string { return x.name })
 }
 
 // parseSettings is like readSettings, but returns one text.

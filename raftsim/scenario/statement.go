@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
@@ -268,13 +269,13 @@ func (st Statement) replaceSettings(names []string, added ...namedText) Statemen
 	}
 
 	isNamed := func(s namedText) bool { return slices.Contains(names, s.name) }
-	st.parts.settings = append(slices.DeleteFunc(slices.Clone(st.parts.settings), isNamed), added...)
+	st.parts.settings = append(lists.Without(st.parts.settings, isNamed), added...)
 	st.args = st.parts.String()
 	return st
 }
 
 func (p parts) String() string {
-	return joinWords(p.head, joinWords(namesOf(p.settings, func(s namedText) string { return s.text })...))
+	return joinWords(p.head, joinWords(lists.Map(p.settings, func(s namedText) string { return s.text })...))
 }
 
 // Shortenings yields the settings that result from deleting up to three consecutive words after the keyword, most of

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"unicode"
 
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/internal/syntax"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raftsim/unit"
@@ -176,7 +177,7 @@ func (s *Scenario) applyChanges(changes []draftLine) (*Scenario, *Error) {
 		}
 	}
 
-	text := strings.Join(namesOf(draft, func(l draftLine) string { return l.text }), "\n")
+	text := strings.Join(lists.Map(draft, func(l draftLine) string { return l.text }), "\n")
 	changed, err := parse(strings.TrimRight(text, "\n")+"\n", s.long)
 	problem, isInvalid := errors.AsType[*Error](err)
 	if !isInvalid {

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/castaway-kv/castaway/internal/english"
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/watch"
 	"github.com/castaway-kv/castaway/raft"
@@ -297,7 +298,7 @@ func (e *Event) deliverySentence() (string, bool) {
 
 	const maxShown = 3
 	words := make([]string, 0, maxShown+1)
-	for i := range r.Events[:min(maxShown, len(r.Events))] {
+	for i := range lists.First(r.Events, maxShown) {
 		words = append(words, FormatChange(&r.Events[i]))
 	}
 	if n := len(r.Events) - maxShown; n > 0 {

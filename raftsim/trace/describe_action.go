@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/castaway-kv/castaway/internal/english"
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim/action"
@@ -333,11 +334,7 @@ func controlSentence(a action.Action) string {
 	case action.When:
 		return "waiting for " + formatAwaitedEvents(a) + "; then " + DescribeAction(a.Action)
 	case action.Each:
-		var clauses []string
-		for _, one := range a.Expand() {
-			clauses = append(clauses, DescribeAction(one))
-		}
-		return joinClauses(clauses)
+		return joinClauses(lists.Map(a.Expand(), DescribeAction))
 	case action.EndFaults:
 		return "all faults end"
 	case action.Settle:
@@ -386,11 +383,7 @@ func formatMember(t action.Target) string {
 
 // formatGroup returns "S1", "S1 and S2", or "S1, S2, and S3".
 func formatGroup(group []action.Target) string {
-	var names []string
-	for _, t := range group {
-		names = append(names, formatMember(t))
-	}
-	return english.List(names)
+	return english.List(lists.Map(group, formatMember))
 }
 
 // formatGroupWithVerb returns a group as the start of a sentence: "S1 is" or "S1 and S2 are".

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim/action"
@@ -38,10 +39,7 @@ func endsTxn(e *Event, wantSucceeded bool) bool {
 // EventNames returns the valid values of action.Pattern.Event: the names of all kinds, and derived names such as
 // "becomes-leader".
 func EventNames() []string {
-	var names []string
-	for _, k := range Kinds() {
-		names = append(names, k.String())
-	}
+	names := lists.Map(Kinds(), Kind.String)
 	for _, x := range derivedEvents {
 		names = append(names, x.name)
 	}

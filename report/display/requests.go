@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raft"
@@ -71,7 +72,7 @@ func formatResponse(request kv.Request, response kv.Response) string {
 		if r.Succeeded {
 			branch = txn.Success
 		}
-		for i, inner := range r.Responses[:min(len(branch), len(r.Responses))] {
+		for i, inner := range lists.First(r.Responses, len(branch)) {
 			text = strings.Replace(text, fmt.Sprint(inner), formatResponse(branch[i], inner), 1)
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/kv"
 )
 
@@ -104,10 +105,7 @@ func formatRange(r kv.RangeResponse) string {
 		return fmt.Sprintf("%s, mod revision %d", formatPair(r.KVs[0]), r.KVs[0].ModRevision)
 	}
 
-	pairs := make([]string, len(r.KVs))
-	for i, pair := range r.KVs {
-		pairs[i] = formatPair(pair)
-	}
+	pairs := lists.Map(r.KVs, formatPair)
 	return strings.Join(pairs, ", ")
 }
 

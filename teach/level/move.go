@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim/state"
@@ -46,12 +47,7 @@ func (m move) isRequest() bool { return m.verb == write || m.verb == read }
 
 func (m move) isFault() bool { return slices.Contains(faults, m.verb) }
 
-func formatMoves(moves []move) (list []string) {
-	for _, m := range moves {
-		list = append(list, m.String())
-	}
-	return list
-}
+func formatMoves(moves []move) []string { return lists.Map(moves, move.String) }
 
 // memberVerbs returns the verbs of the level that apply to a member.
 func (g *Game) memberVerbs() (verbs []string) {

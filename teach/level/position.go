@@ -5,6 +5,7 @@ import (
 	"math/bits"
 	"slices"
 
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
@@ -110,7 +111,7 @@ func (p *position) endMove() {
 
 // withoutRoutine returns a copy of notes that has only those worth reading.
 func withoutRoutine(notes []raftplay.Note) []raftplay.Note {
-	return slices.DeleteFunc(slices.Clone(notes), func(n raftplay.Note) bool { return n.IsRoutine })
+	return lists.Without(notes, func(n raftplay.Note) bool { return n.IsRoutine })
 }
 
 func (p *position) playOnMember(m move) {

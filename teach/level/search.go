@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/castaway-kv/castaway/internal/english"
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim/state"
@@ -66,10 +67,8 @@ func (p *position) describeWrite() string {
 	}
 
 	w := c.Writes[0]
-	var holders []string
-	for _, id := range p.members(func(id raft.ID) bool { return state.HasLogged(p.world, id, w.Key, w.Value) }) {
-		holders = append(holders, raft.Name(id))
-	}
+	ids := p.members(func(id raft.ID) bool { return state.HasLogged(p.world, id, w.Key, w.Value) })
+	holders := lists.Map(ids, raft.Name)
 	if len(holders) == 0 {
 		return ""
 	}

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/castaway-kv/castaway/internal/english"
+	"github.com/castaway-kv/castaway/internal/lists"
 )
 
 // describeLostElection returns the sentences of a reason why a leader can't have won.
@@ -36,7 +37,7 @@ func (t *Table) describeLostElection(e *LostElection) []string {
 }
 
 func (e *LostElection) refusalsWith(p proof) []Refusal {
-	return slices.DeleteFunc(slices.Clone(e.Refusals), func(r Refusal) bool { return r.proof != p })
+	return lists.Filter(e.Refusals, func(r Refusal) bool { return r.proof == p })
 }
 
 // describeHolders words the refusals of provesByHolders in the election of term.

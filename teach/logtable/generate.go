@@ -3,6 +3,8 @@ package logtable
 import (
 	"math/rand/v2"
 	"slices"
+
+	"github.com/castaway-kv/castaway/internal/lists"
 )
 
 // Links depend on every random choice in this file, so a different distribution needs a new kind of [Seed].
@@ -49,7 +51,7 @@ func (r levelRules) generateBalanced(rng *rand.Rand) *Solution {
 	if rng.IntN(2) == 0 {
 		slices.Reverse(halfRules)
 	}
-	halfRules = halfRules[:min(len(halfRules), r.members-winners)]
+	halfRules = lists.First(halfRules, r.members-winners)
 
 	for {
 		logs := r.randomLogs(rng, true)

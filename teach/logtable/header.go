@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/castaway-kv/castaway/internal/lists"
 )
 
 // memberHeading matches the heading of the column with the labels.
@@ -58,7 +60,7 @@ func checkLabels(rows []row) error {
 		return errors.New("the first column could hold member numbers or terms: label the rows S1, S2, and so on")
 	}
 
-	others := slices.DeleteFunc(slices.Clone(rows), func(r row) bool { return memberLabel.MatchString(r.label) })
+	others := lists.Without(rows, func(r row) bool { return memberLabel.MatchString(r.label) })
 	if i := slices.IndexFunc(others, row.hasMemberLabel); i >= 0 && len(rows)-len(others) >= MinMembers {
 		return fmt.Errorf("the row %.20q might not be a log: label it like the others, or remove it", others[i].label)
 	}
@@ -77,7 +79,7 @@ func removeDecoration(rows []row) []row {
 	if firstLog < 0 || slices.ContainsFunc(rows[firstLog:], func(r row) bool { return r.label == "" && !isEmpty(r) }) {
 		return rows
 	}
-	above := slices.DeleteFunc(slices.Clone(rows[:firstLog]), func(r row) bool { return isEmpty(r) || r.isTitle() })
+	above := lists.Without(rows[:firstLog], func(r row) bool { return isEmpty(r) || r.isTitle() })
 	return append(above, slices.DeleteFunc(rows[firstLog:], isEmpty)...)
 }
 

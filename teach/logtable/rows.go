@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"unicode"
+
+	"github.com/castaway-kv/castaway/internal/lists"
 )
 
 var (
@@ -47,7 +49,7 @@ func splitRows(text string) (rows []row, err error) {
 		return isBlank(line) && (separator != "\t" || !strings.Contains(line, "\t"))
 	})
 
-	if nonBlank := slices.DeleteFunc(slices.Clone(lines), isBlank); len(nonBlank) == 1 {
+	if nonBlank := lists.Without(lines, isBlank); len(nonBlank) == 1 {
 		return splitSingleLine(nonBlank[0])
 	}
 	for i, line := range lines {
@@ -156,7 +158,7 @@ func (r row) hasGap() bool {
 
 // hasSeveralLogs reports whether r looks like "1 2 | 1 3", where the separator can't be between the cells of one log.
 func (r row) hasSeveralLogs() bool {
-	logs := slices.DeleteFunc(slices.Clone(r.cells), func(cell string) bool {
+	logs := lists.Without(r.cells, func(cell string) bool {
 		return isBlank(cell) || strings.HasPrefix(strings.TrimSpace(cell), leaderMark)
 	})
 	return len(logs) > 1 && slices.ContainsFunc(logs, func(cell string) bool { return countTerms(cell) > 1 })

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/castaway-kv/castaway/internal/english"
+	"github.com/castaway-kv/castaway/internal/lists"
 )
 
 // hiddenStep is a step of a history that a reader couldn't infer from the table.
@@ -86,10 +87,7 @@ func (s *Solution) describeSurprise() string {
 		return ""
 	}
 
-	var steps []string
-	for _, h := range s.hiddenSteps() {
-		steps = append(steps, s.describeHiddenStep(h))
-	}
+	steps := lists.Map(s.hiddenSteps(), s.describeHiddenStep)
 	return fmt.Sprintf("But only if an entry arrived late, because otherwise %s. For example, %s.",
 		strings.Join(refusals, ", and "), strings.Join(steps, ". Then "))
 }

@@ -3,6 +3,7 @@ package raftplay
 import (
 	"slices"
 
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raft"
@@ -156,7 +157,7 @@ func (r *Recorder) Flying() (list []Message) {
 
 // History returns the last messages that have arrived or were lost, oldest first. A crash, a start or a change of role
 // is a message from the member to itself. The list omits the periods in which the cluster was at rest.
-func (r *Recorder) History() []Message { return lastN(r.history, maxHistory) }
+func (r *Recorder) History() []Message { return lists.Last(r.history, maxHistory) }
 
 // recordHistory adds the events of this step to r.history, unless nothing has changed for two heartbeat intervals. The
 // heartbeats of an idle cluster would otherwise push everything else out.

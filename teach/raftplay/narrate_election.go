@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 )
@@ -117,7 +118,7 @@ func (r *Recorder) describeCandidacy(a attempt, singular, plural string) {
 	if r.world.Events()[0].Kind == trace.TimerFired {
 		r.timedOut = with(r.timedOut, id)
 	} else if r.before[id].Role != raft.PreCandidate {
-		r.timedOut = slices.DeleteFunc(slices.Clone(r.timedOut), func(other raft.ID) bool { return other == id })
+		r.timedOut = lists.Without(r.timedOut, func(other raft.ID) bool { return other == id })
 	}
 
 	// Once an election drags on, a summary doesn't introduce further candidates either.

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/castaway-kv/castaway/internal/english"
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
@@ -318,7 +319,7 @@ func (r *Recorder) describeLoss(follower, leader raft.ID, m *raft.AppendEntries)
 		return
 	}
 
-	lacking := slices.DeleteFunc(slices.Clone(m.Entries), func(e raft.Entry) bool {
+	lacking := lists.Without(m.Entries, func(e raft.Entry) bool {
 		own, _ := r.entry(follower, e.Index)
 		_, op := decode(&e)
 		isOmitted := r.SummarizesReplication && r.findWaiting(op) == nil // no narrated client waits for it

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/trace"
@@ -82,10 +83,7 @@ func (r *Recorder) whyNobodyWins(candidates []raft.ID) string {
 	if len(candidates) == 0 || r.world.Inspector().HasWorkingLeader() {
 		return ""
 	}
-	var times []voteTime
-	for _, id := range candidates {
-		times = append(times, r.timeToWin(id))
-	}
+	times := lists.Map(candidates, r.timeToWin)
 
 	isSplit := len(candidates) > 1 && r.hasSplitVotes
 	isInStep := isSplit && r.world.Member(candidates[0]).TimerUntil == r.world.Member(candidates[1]).TimerUntil
@@ -165,8 +163,8 @@ func (r *Recorder) awaitsReplies(m *raft.State) bool {
 
 // reachableVoters returns the running voters that can exchange messages with member id, including itself.
 func (r *Recorder) reachableVoters(id raft.ID) []raft.ID {
-	return slices.DeleteFunc(slices.Clone(r.state(id).Members.Voters), func(peer raft.ID) bool {
-		return !r.reaches(id, peer)
+	return lists.Filter(r.state(id).Members.Voters, func(peer raft.ID) bool {
+		return r.reaches(id, peer)
 	})
 }
 

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/report/display"
 )
 
@@ -75,7 +76,7 @@ func (t Turn) Still() Beat {
 	for _, b := range t.Beats {
 		still = Beat{append(still.Messages, b.Messages...), b.Cluster}
 	}
-	still.Messages = lastN(still.Messages, maxMessages)
+	still.Messages = lists.Last(still.Messages, maxMessages)
 	return still
 }
 
@@ -234,5 +235,3 @@ func (c Client) IsServed() bool {
 	}
 	return len(c.Requests) > 0 && c.Requests[len(c.Requests)-1].Tone == ToneYes
 }
-
-func lastN[T any](list []T, n int) []T { return list[max(0, len(list)-n):] }

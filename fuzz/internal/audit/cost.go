@@ -5,6 +5,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/mvcc"
 )
@@ -57,7 +58,7 @@ func (x *machineReplay) checkWriteCost(r kv.Request) {
 		n := 0
 		if span.End != "" {
 			want.Ranges++
-			n = len(slices.DeleteFunc(slices.Clone(keys), func(key string) bool { return !span.Contains(key) }))
+			n = len(lists.Filter(keys, func(key string) bool { return span.Contains(key) }))
 		}
 		want.Keys += int64(max(n, 1) * weight)
 	}

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/castaway-kv/castaway/internal/blocks"
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/machine"
 	"github.com/castaway-kv/castaway/kv/mvcc"
@@ -106,8 +107,8 @@ func (x *machineReplay) checkReads(s *mvcc.Store, versions []mvcc.Change) {
 	pairs := x.read(kv.Prefix(""))
 	x.equal("the number of keys", s.Len(), int64(len(pairs)))
 	n := 1 + x.choose(len(versions)+1)
-	if !slices.Equal(firstOf(s.All(), n), pairs[:min(n, len(pairs))]) ||
-		!slices.Equal(firstOf(s.Versions(), n), versions[:min(n, len(versions))]) {
+	if !slices.Equal(firstOf(s.All(), n), lists.First(pairs, n)) ||
+		!slices.Equal(firstOf(s.Versions(), n), lists.First(versions, n)) {
 		x.failf("iterating over the first %d keys or versions gives others", n)
 	}
 
@@ -142,7 +143,7 @@ func (x *machineReplay) checkReads(s *mvcc.Store, versions []mvcc.Change) {
 		}
 	}
 	x.equal("the history of a key", slices.Collect(s.History(key)), history)
-	x.equal("the start of the history of a key", firstOf(s.History(key), n), history[:min(n, len(history))])
+	x.equal("the start of the history of a key", firstOf(s.History(key), n), lists.First(history, n))
 
 	_, err := s.Events(s.Compacted() - 1)
 	x.wantError("reading compacted events", err, kv.ErrCompacted)
@@ -172,7 +173,7 @@ func (x *machineReplay) checkRebuild(versions []mvcc.Change) {
 		x.failf("the store that is rebuilt from its versions has another snapshot")
 	}
 
-	_, err = rebuild(versions[:min(1, len(versions))], m.Store().Compacted(), errRefused)
+	_, err = rebuild(lists.First(versions, 1), m.Store().Compacted(), errRefused)
 	x.wantError("rebuilding from an unreadable history", err, errRefused)
 
 	_, err = machine.Assemble(x.model.config, s.Clone(), func(func(kv.LeaseID, kv.TTL) bool) {}, m.Auth())

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/machine"
 	"github.com/castaway-kv/castaway/kv/watch"
@@ -50,7 +51,7 @@ type member struct {
 // replayWatches applies the writes among requests while random clients watch, and checks what they receive.
 func (a *auditor) replayWatches(requests []kv.Request, config machine.Config) {
 	a.restart("watches")
-	writes := slices.DeleteFunc(slices.Clone(requests), func(r kv.Request) bool {
+	writes := lists.Without(requests, func(r kv.Request) bool {
 		_, isAlarm := r.(kv.AlarmRequest)
 		return isAlarm || isReadOnly(r)
 	})

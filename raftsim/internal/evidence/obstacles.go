@@ -2,8 +2,8 @@ package evidence
 
 import (
 	"fmt"
-	"slices"
 
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim/internal/timing"
 	"github.com/castaway-kv/castaway/raftsim/trace"
@@ -12,7 +12,7 @@ import (
 
 // reachabilityTable shows the state of each link.
 func (s *Snapshot) reachabilityTable() trace.Table {
-	members := slices.DeleteFunc(slices.Clone(s.Members), func(m Member) bool { return m.IsRemoved })
+	members := lists.Without(s.Members, func(m Member) bool { return m.IsRemoved })
 	t := trace.Table{Title: "Who could reach whom", Header: []string{"from"}}
 	if bandwidth := s.UsualLink.Bandwidth; bandwidth > 0 {
 		t.Legend = fmt.Sprintf("The usual bandwidth is %s/s.", unit.FormatSize(bandwidth))

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/report/display"
@@ -70,8 +71,8 @@ func (r *replay) checkClaims(claims []string, firstEvent int) (err error) {
 		isEvent := strings.Contains(claim, " ") && r.hasEvent(claim, firstEvent)
 		if !isEvent && !slices.Contains(facts, claim) {
 			subject, _, _ := strings.Cut(claim, " ")
-			related := slices.DeleteFunc(slices.Clone(facts), func(f string) bool {
-				return !strings.HasPrefix(f, subject)
+			related := lists.Filter(facts, func(f string) bool {
+				return strings.HasPrefix(f, subject)
 			})
 			err = errors.Join(err, fmt.Errorf("%q is false; the facts are: %s", claim, strings.Join(related, "; ")))
 		}

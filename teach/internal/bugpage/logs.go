@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raft"
@@ -57,7 +58,7 @@ func (r *replay) clients() (list []Client) {
 			Name: op.Name, Request: op.Request.String(), Response: response, Outcome: outcome,
 		})
 	}
-	return list[max(0, len(list)-maxClients):]
+	return lists.Last(list, maxClients)
 }
 
 // formatResult returns in a few words what the client of op has received, such as "x = 1" or "no response".

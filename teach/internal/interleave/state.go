@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/internal/syntax"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/machine"
@@ -106,7 +107,7 @@ func (s *State) Get(key string) kv.KeyValue {
 
 func (s *State) withPrefix(prefix string) []kv.KeyValue {
 	lacksPrefix := func(p kv.KeyValue) bool { return !strings.HasPrefix(p.Key, prefix) }
-	return slices.DeleteFunc(slices.Clone(s.pairs), lacksPrefix)
+	return lists.Without(s.pairs, lacksPrefix)
 }
 
 // Writer returns the name of the client that caused a revision, or "" if none did.

@@ -14,6 +14,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
@@ -141,7 +142,7 @@ func (d *director) performTerm(s logtable.Step) {
 			getsWholeLog := s.Logs[m] == final && d.logs[m] != final
 			return m != s.Leader && logs[m] == s.Logs[m] && !getsWholeLog
 		}
-		d.runOnly(slices.DeleteFunc(slices.Clone(d.all), mustStop))
+		d.runOnly(lists.Without(d.all, mustStop))
 
 		// Send the next write once the leader has appended the previous one.
 		if len(logs[s.Leader]) == requested && requested < len(final) {
@@ -182,7 +183,7 @@ func (d *director) elect(leader, term int) {
 // arrive ends the history, and returns the time at which the members have the table's logs. Every member but the
 // table's leader, which may be logtable.Nobody, restarts, so that no earlier leader is left.
 func (d *director) arrive(leader int) unit.Time {
-	d.runOnly(slices.DeleteFunc(slices.Clone(d.all), func(m int) bool { return m != leader }))
+	d.runOnly(lists.Filter(d.all, func(m int) bool { return m == leader }))
 	d.wait(drainTime)
 	d.act("disconnect Ann")
 
@@ -201,7 +202,7 @@ func (d *director) arrive(leader int) unit.Time {
 // runOnly kills and restarts members, so that exactly these run. A killed member keeps all its entries.
 func (d *director) runOnly(members []int) {
 	except := func(list, others []int) string {
-		list = slices.DeleteFunc(slices.Clone(list), func(m int) bool { return slices.Contains(others, m) })
+		list = lists.Without(list, func(m int) bool { return slices.Contains(others, m) })
 		return strings.Join(logtable.Names(list), " ")
 	}
 	if names := except(d.running, members); names != "" {

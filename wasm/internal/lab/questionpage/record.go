@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 	"github.com/castaway-kv/castaway/teach/raftplay"
 	"github.com/castaway-kv/castaway/wasm/internal/lab/protocol"
@@ -111,7 +112,7 @@ func stillOf(f *protocol.Frame, requests []protocol.RequestSpan) Still {
 
 	for _, card := range f.Cards {
 		isOthers := func(r protocol.RequestSpan) bool { return r.Client != card.Client }
-		own := slices.DeleteFunc(slices.Clone(requests), isOthers)
+		own := lists.Without(requests, isOthers)
 		if len(own) == 0 {
 			continue
 		}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/wasm/internal/lab/protocol"
@@ -66,7 +67,7 @@ func (s *Session) bookmark() bookmark { return bookmark{s.run.Script(), s.now()}
 
 // remember makes b the state that Undo leads to.
 func (s *Session) remember(b bookmark) {
-	s.done = append(s.done[max(0, len(s.done)-maxUndo):], b)
+	s.done = append(lists.Last(s.done, maxUndo), b)
 	s.undone = nil
 }
 

@@ -3,6 +3,7 @@ package session
 import (
 	"cmp"
 
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 	"github.com/castaway-kv/castaway/report/display"
@@ -34,7 +35,7 @@ func outlineOf(draft scenario.Draft) *protocol.Outline {
 			o.LastActions = append(o.LastActions, display.Truncate(name, maxActionLength))
 		}
 	}
-	o.LastActions = o.LastActions[max(0, len(o.LastActions)-maxActions):]
+	o.LastActions = lists.Last(o.LastActions, maxActions)
 	return o
 }
 

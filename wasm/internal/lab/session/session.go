@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/raftsim/link"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 	"github.com/castaway-kv/castaway/raftsim/unit"
@@ -240,7 +241,7 @@ func (s *Session) step() {
 
 		// Back would not find a time between stops by itself.
 		if kind != visit.AtStop && s.now() > from {
-			s.detours = append(s.detours[max(0, len(s.detours)-maxDetours):], detour{from, s.now()})
+			s.detours = append(lists.Last(s.detours, maxDetours), detour{from, s.now()})
 		}
 		return true
 	})

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/internal/property"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/linearize/guarantee"
@@ -87,7 +88,7 @@ func (c *Checker) gatherFacts(w *raftsim.World, logicalTime int64, v *check.Verd
 	}
 
 	skips := c.skips(w)
-	facts.Skips = skips[max(0, len(skips)-maxListedSkips):]
+	facts.Skips = lists.Last(skips, maxListedSkips)
 	return facts
 }
 

@@ -1,9 +1,9 @@
 package verdict
 
 import (
-	"slices"
 	"sort"
 
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/check"
@@ -79,8 +79,8 @@ func withoutExcused(v *check.Verdict) *check.Verdict {
 		rest.Store = linearize.Verdict{Result: linearize.Linearizable}
 		rest.Commands = rest.Store
 	}
-	rest.Guarantees = slices.DeleteFunc(slices.Clone(v.Guarantees), func(p linearize.Property) bool {
-		return v.Excuses[string(p.Name)] != nil
+	rest.Guarantees = lists.Filter(v.Guarantees, func(p linearize.Property) bool {
+		return v.Excuses[string(p.Name)] == nil
 	})
 	return &rest
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"sort"
 
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/unit"
@@ -159,7 +160,7 @@ const MaxFlying = 60
 // arrowsOf returns the arrows for the last MaxFlying messages in flight. newsMessages has the IDs of those whose
 // arrival will change something. Such a message is never minor, even if it is a heartbeat, so the figure labels it.
 func arrowsOf(r *visit.Run, newsMessages map[int64]bool) []raftplay.Message {
-	flying := tail(r.Recorder().Flying(), MaxFlying)
+	flying := lists.Last(r.Recorder().Flying(), MaxFlying)
 	for i := range flying {
 		if newsMessages[flying[i].ID] {
 			flying[i].Minor = false
@@ -167,5 +168,3 @@ func arrowsOf(r *visit.Run, newsMessages map[int64]bool) []raftplay.Message {
 	}
 	return flying
 }
-
-func tail[T any](list []T, n int) []T { return list[max(0, len(list)-n):] }

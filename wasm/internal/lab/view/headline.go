@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/castaway-kv/castaway/internal/english"
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
@@ -80,7 +81,7 @@ func describeHarm(w *raftsim.World, harm *protocol.Cause) string {
 // largestGroup returns the largest number of running voters that exchange messages with one of them, including that
 // voter itself. hasQuorum is set if some such group is a quorum by the cluster's rules.
 func largestGroup(w *raftsim.World, voters []raft.ID) (size int, hasQuorum bool) {
-	running := slices.DeleteFunc(slices.Clone(voters), func(id raft.ID) bool {
+	running := lists.Without(voters, func(id raft.ID) bool {
 		m := w.Member(id)
 		return !m.Up || m.Paused
 	})

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/disk"
@@ -119,7 +120,7 @@ func diskFiles(w *raftsim.World, id raft.ID) (list []protocol.File) {
 		}
 	}
 
-	for _, v := range tail(views, maxFiles) {
+	for _, v := range lists.Last(views, maxFiles) {
 		f := protocol.File{Name: v.Name, Cached: v.Size, Durable: v.Synced, Sectors: formatSectors(v.Sectors)}
 		if v.Name == newest {
 			f.Records = wal.Describe(w.Inspector().FileTail(id, v.Name, maxTailBytes), maxRecords)
@@ -133,7 +134,7 @@ func diskFiles(w *raftsim.World, id raft.ID) (list []protocol.File) {
 // (damaged).
 func formatSectors(states []disk.SectorState) string {
 	var text strings.Builder
-	for _, state := range tail(states, maxSectors) {
+	for _, state := range lists.Last(states, maxSectors) {
 		switch state {
 		case disk.Durable:
 			text.WriteByte('d')

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/castaway-kv/castaway/internal/english"
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/record"
@@ -32,7 +33,7 @@ func lanesOf(r *visit.Run, store memberStore) (lanes []protocol.Lane) {
 		isPositionUnknown := v.Next == 0
 		return isPositionUnknown || r.Recorder().IsLockWatch(v.Name, v.Span)
 	})
-	for _, v := range tail(watchers, maxWatchLanes) {
+	for _, v := range lists.Last(watchers, maxWatchLanes) {
 		lanes = append(lanes, watchLane(&v, store))
 	}
 	return lanes

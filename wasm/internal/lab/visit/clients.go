@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
@@ -71,7 +72,7 @@ func newCast(sc *scenario.Scenario, lines []scenario.Statement, isLive bool) (c 
 	case isLive:
 		c.actors = []string{scenario.ConsoleClient}
 	case len(sc.Goals()) > 0: // the scenario is a task, and a solution may not add clients to it
-		c.actors = manual[:min(2, len(manual))]
+		c.actors = lists.First(manual, 2)
 		c.others = manual
 	case slices.Contains(c.others, usual[0]) || slices.Contains(c.others, usual[1]):
 		c.actors = usual

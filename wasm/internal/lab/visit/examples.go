@@ -8,6 +8,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/report/display"
@@ -104,7 +105,7 @@ var attackLines = sync.OnceValue(func() map[string][]scenario.Statement {
 // hasAttackOn reports whether the run begins with the known attack on a rule.
 func (r *Run) hasAttackOn(rule string) bool {
 	attack, own := attackLines()[rule], r.script.draft.Timed
-	return slices.EqualFunc(attack, own[:min(len(own), len(attack))], scenario.Statement.Equal)
+	return slices.EqualFunc(attack, lists.First(own, len(attack)), scenario.Statement.Equal)
 }
 
 // labClusterWith returns the script of the lab's cluster with the heading and the settings of changes. Their actions

@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/unit"
@@ -107,10 +108,7 @@ func (r *Run) addDurations(out *protocol.Step, requests []*request) {
 		return
 	}
 
-	var durations []unit.Time
-	for _, x := range requests {
-		durations = append(durations, x.duration())
-	}
+	durations := lists.Map(requests, (*request).duration)
 	slowest := requests[slices.Index(durations, slices.Max(durations))]
 	out.Duration = formatDurations(durations)
 	out.IsSlow = r.isSlow(slowest)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/castaway-kv/castaway/internal/english"
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 	"github.com/castaway-kv/castaway/raftsim/unit"
@@ -34,7 +35,7 @@ func (r *Run) hasTitle(l scenario.Statement) bool {
 // a long list with "and more".
 func (r *Run) title(s *step, played playedStep) string {
 	const maxClauses = 4
-	parts := joinSlowDisks(s.parts[:min(len(s.parts), 10*maxClauses)])
+	parts := joinSlowDisks(lists.First(s.parts, 10*maxClauses))
 	if len(parts) == 0 {
 		return ""
 	}
