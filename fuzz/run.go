@@ -8,9 +8,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/castaway-kv/castaway/internal/property"
 	"github.com/castaway-kv/castaway/fuzz/internal/audit"
 	"github.com/castaway-kv/castaway/fuzz/internal/permission"
+	"github.com/castaway-kv/castaway/internal/property"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/linearize/crosscheck"
 	"github.com/castaway-kv/castaway/raft"

@@ -3,10 +3,10 @@ package raftsim
 import (
 	"slices"
 
-	"github.com/castaway-kv/castaway/raftsim/internal/timing"
 	"github.com/castaway-kv/castaway/internal/property"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/internal/timing"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/replica"

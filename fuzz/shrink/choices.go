@@ -3,9 +3,9 @@ package shrink
 import (
 	"slices"
 
-	"github.com/castaway-kv/castaway/internal/property"
 	"github.com/castaway-kv/castaway/fuzz"
 	"github.com/castaway-kv/castaway/internal/minimize"
+	"github.com/castaway-kv/castaway/internal/property"
 	"github.com/castaway-kv/castaway/raftsim/random"
 )
 

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/castaway-kv/castaway/internal/property"
 	"github.com/castaway-kv/castaway/examples"
+	"github.com/castaway-kv/castaway/internal/property"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raftsim/bugs"
 	"github.com/castaway-kv/castaway/raftsim/check"

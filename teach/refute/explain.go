@@ -5,8 +5,8 @@ import (
 	"slices"
 	"sort"
 
-	"github.com/castaway-kv/castaway/internal/property"
 	"github.com/castaway-kv/castaway/fuzz"
+	"github.com/castaway-kv/castaway/internal/property"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"

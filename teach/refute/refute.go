@@ -20,12 +20,12 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/castaway-kv/castaway/internal/property"
 	"github.com/castaway-kv/castaway/examples"
 	"github.com/castaway-kv/castaway/fuzz"
 	"github.com/castaway-kv/castaway/fuzz/generate"
 	"github.com/castaway-kv/castaway/fuzz/shrink"
 	"github.com/castaway-kv/castaway/internal/mix"
+	"github.com/castaway-kv/castaway/internal/property"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/bugs"
 	"github.com/castaway-kv/castaway/raftsim/check"

@@ -66,7 +66,8 @@ test.describe("while the engine loads", () => {
   test("a click that waits on the front page reaches the lab", async ({ page, p, servers }) => {
     const { url, release } = await serveStalled(servers);
     await page.goto(url);
-    for (const name of ["Crash S3", "Crash S4", "Restart S3"]) await page.getByRole("button", { name }).click();
+    for (const name of ["Crash S3", "Crash S4", "Restart S3"])
+      await page.getByRole("button", { name }).click();
     await expect(page.locator(".primary-button")).toHaveText(/^Loading/);
     await page.getByRole("link", { name: "Continue in the lab" }).click();
     release();

@@ -7,8 +7,8 @@ import (
 	"reflect"
 	"slices"
 
-	"github.com/castaway-kv/castaway/internal/property"
 	"github.com/castaway-kv/castaway/internal/mix"
+	"github.com/castaway-kv/castaway/internal/property"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/machine"
 	"github.com/castaway-kv/castaway/linearize"

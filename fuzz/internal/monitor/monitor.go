@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/castaway-kv/castaway/internal/property"
 	"github.com/castaway-kv/castaway/internal/mix"
+	"github.com/castaway-kv/castaway/internal/property"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/replica"
 )

@@ -198,7 +198,7 @@ function joinEqual(rows: LogRow[]): LogRow[] {
  * visitor has paused to look.
  */
 function rowsOf(player: Player): LogRow[] {
-  const { members } = player.frame.value as Frame;
+  const { members } = player.logsFrame.value as Frame;
   const [leader] = members.filter((m) => m.role === "leader").toSorted((a, b) => b.term - a.term);
   // Above five members, equal rows are joined, and so could not show different indexes.
   const hasOwnRows = members.length <= 5;
@@ -294,7 +294,7 @@ function LastRequests({
 }
 
 function Keys({ player, isLarge }: { player: Player; isLarge: boolean }) {
-  const { member, figures, lanes, notes } = useFrame(player, "store");
+  const { member, figures, lanes, notes } = useComputed(() => (player.storeFrame.value as Frame).store).value;
   const { revisions, moreKeys = 0, leases = [], moreLeases } = figures;
   const box = useRef<HTMLDivElement>(null);
   const { height } = useSize(box, { width: 0, height: 0 });

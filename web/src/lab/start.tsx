@@ -106,7 +106,9 @@ async function openAddress(player: Player, saved: SavedVisit | undefined): Promi
     // Somebody who follows the link wants to see the answer, even if they have changed this question before.
     const origin = questions.find((q) => q.name === question)?.scenario;
     const last = [saved, ...savedVisits()].find((c) => c?.visit.origin === origin);
-    return (last?.visit.isChanged && isRevisit() && (await resume(player, last))) || openLinkedQuestion(player);
+    return (
+      (last?.visit.isChanged && isRevisit() && (await resume(player, last))) || openLinkedQuestion(player)
+    );
   }
 
   const response = file ? await fetch(new URL("run.scenario", document.baseURI)) : null;

@@ -1,4 +1,4 @@
-import { batch, signal, useComputed } from "@preact/signals";
+import { batch, type Signal, signal, useComputed } from "@preact/signals";
 import { type FrameUpdate, WorkerEngine } from "../engine/client";
 import { loadRecording } from "../engine/load";
 import { finish, moveCommand } from "../engine/opening";
@@ -27,6 +27,12 @@ const sampleSeconds = 0.05;
 /** Plays a run of the engine beat by beat, and sends it the visitor's commands one at a time. */
 export class Player {
   readonly frame = signal<Frame | null>(null);
+  /**
+   * Copies of `frame` for the panes. In real time, they take turns to follow it, in an animation frame that has nothing
+   * else to draw.
+   */
+  readonly logsFrame = signal<Frame | null>(null);
+  readonly storeFrame = signal<Frame | null>(null);
   /** The part of the frame's beat that has been played. */
   readonly progress = signal(0);
   /** Who has paused playback. A move continues it, unless the visitor has: their moves then form one. */
@@ -50,6 +56,8 @@ export class Player {
   readonly engine: RecordedEngine<Command, FrameUpdate>;
   #queue: Promise<unknown> = Promise.resolve();
   #waiting = 0;
+  readonly #paneFrames = [this.logsFrame, this.storeFrame] as [Signal<Frame | null>, Signal<Frame | null>];
+  #ticksSinceFrame = 0;
   #isCanceled = false;
   /** The seconds that this beat and this move have been played. */
   #elapsed = 0;
@@ -169,6 +177,10 @@ export class Player {
   /** Plays for some seconds of real time. */
   tick(seconds: number): void {
     const frame = this.frame.value;
+    if (++this.#ticksSinceFrame % 2 === 0 || seconds >= sampleSeconds) {
+      this.#paneFrames[0].value = frame;
+      this.#paneFrames.reverse();
+    }
     if (!frame || !this.#isPlaying(frame)) return;
 
     const { beat, time } = frame;
@@ -266,6 +278,9 @@ export class Player {
     if (result.savedLines) this.savedLines = result.savedLines;
     if (result.saved) this.saved.value = result.saved;
     if (update.members || this.frame.value) this.frame.value = { ...this.frame.value, ...update } as Frame;
+    if (kind !== "play" || (this.speed.value !== "real time" && this.frame.value?.beat.kind !== "real time"))
+      for (const copy of this.#paneFrames) copy.value = this.frame.value;
+    this.#ticksSinceFrame = 0;
 
     if (update.beat) this.progress.value = 0;
     if (update.beat && kind !== "play") {
