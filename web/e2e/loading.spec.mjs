@@ -101,7 +101,7 @@ test.describe("while the engine loads", () => {
     await page.goto(`${url}lessons.html#01-two-answers`);
     await makeMove(page, "write Bob sushi S3");
     await expect(page.locator(".story-steps .current")).toContainText("S3 replies OK");
-    await makeMove(page, "read Ann S1");
+    await makeMove(page, "read Bob S1");
     await expect(page.getByRole("button", { name: "Find a fix" })).toBeVisible();
   });
 });

@@ -213,13 +213,18 @@ function migrate(): void {
  */
 function handOnOwnKeys(): void {
   const key = `${tabPrefix}own`;
+  let stopSending = () => {};
+  const send = () => void writeSetting(key, [...ownKeys].join("\n") || null, "sessionStorage");
   const receive = () => {
+    stopSending();
     for (const own of readSetting(key, "sessionStorage")?.split("\n") ?? []) ownKeys.add(own);
     writeSetting(key, null, "sessionStorage");
   };
   receive();
   addEventListener("pageshow", receive);
-  addEventListener("pagehide", () => writeSetting(key, [...ownKeys].join("\n") || null, "sessionStorage"));
+  addEventListener("pagehide", () => {
+    stopSending = saves.subscribe(send); // the page may still save as it leaves
+  });
 }
 
 /**
