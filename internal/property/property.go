@@ -1,8 +1,9 @@
 // Package property is the table of everything that Castaway checks about a simulated run: each property's name and
 // meaning, the faults that excuse its violation, and the evidence that is shown for it.
 //
-// The checks themselves are elsewhere, as [Scope] explains. Package rafttest, which checks other people's Rafts, has a
-// list of its own.
+// To add a property, give it a constant and a row in table.go, and run `make generate`. If a fault excuses it, add it
+// to TestBreaks too. The checks themselves are elsewhere, as [Scope] explains. Package rafttest, which checks other
+// people's Rafts, has a list of its own.
 package property
 
 import (

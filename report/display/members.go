@@ -114,7 +114,7 @@ func (c *EntryCache) logEntries(
 		label, detail := c.describe(&e)
 		entry := Entry{
 			Index: uint64(i), Term: uint64(e.Term), Label: label.Long, ShortLabel: label.Short, Detail: detail,
-			IsNoOp: label == noOp,
+			IsNoOp: label.Short == noOp.Short,
 		}
 		// Another entry may have been committed at that index.
 		entry.Unchanged = slices.Contains(failed, i) && slices.ContainsFunc(w.MemberIDs(), func(id raft.ID) bool {
