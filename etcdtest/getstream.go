@@ -13,6 +13,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/castaway-kv/castaway/etcdtest/internal/steps"
+	"github.com/castaway-kv/castaway/internal/lists"
 )
 
 // streamedRead is the grpc.ClientStream of a call of GetStream. For faults and reports, the whole stream is one request
@@ -87,7 +88,7 @@ func (s *streamedRead) forward(ctx context.Context, request any) error {
 		}
 
 		page := message.RangeResponse
-		pairs := page.Kvs[:min(len(page.Kvs), steps.MaxPairs-len(s.shown.Kvs))]
+		pairs := lists.First(page.Kvs, steps.MaxPairs-len(s.shown.Kvs))
 		proto.Merge(&s.shown, &pb.RangeResponse{Header: page.Header, Kvs: pairs, Count: page.Count})
 		if s.client.aimer() != nil {
 			s.kept = append(s.kept, page)

@@ -17,6 +17,7 @@ import (
 
 	"github.com/castaway-kv/castaway/etcdtest/internal/stall"
 	"github.com/castaway-kv/castaway/etcdtest/internal/steps"
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/watch"
 	"github.com/castaway-kv/castaway/raft"
@@ -42,7 +43,7 @@ func (c *Cluster) recorder() *steps.Recorder {
 func recordedResponse(reply any) kv.Response {
 	switch r := reply.(type) {
 	case *pb.RangeResponse:
-		pairs := r.Kvs[:min(len(r.Kvs), steps.MaxPairs)] // saves copying the rest
+		pairs := lists.First(r.Kvs, steps.MaxPairs) // saves copying the rest
 		return api.ResponseFromWire(&pb.RangeResponse{Header: r.Header, Kvs: pairs, Count: r.Count})
 	case *pb.DeleteRangeResponse, *pb.TxnResponse:
 		return api.ResponseFromWire(r)

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/castaway-kv/castaway/internal/english"
+	"github.com/castaway-kv/castaway/internal/lists"
 )
 
 // Assumption is a choice made while interpreting a history. The verdict might depend on it.
@@ -36,7 +37,7 @@ func (list *Assumptions) Add(name string, line int, text string) {
 }
 
 // formatUnchecked returns a sentence for each reason why guarantees weren't checked.
-func formatUnchecked(unchecked []Property) (sentences []string) {
+func formatUnchecked(unchecked []Property) []string {
 	var reasons []string
 	names := map[string][]string{}
 	for _, p := range unchecked {
@@ -46,8 +47,7 @@ func formatUnchecked(unchecked []Property) (sentences []string) {
 		names[p.Reason] = append(names[p.Reason], p.Name.Describe())
 	}
 
-	for _, reason := range reasons {
-		sentences = append(sentences, fmt.Sprintf("Not checked: %s, because %s.", english.List(names[reason]), reason))
-	}
-	return sentences
+	return lists.Map(reasons, func(reason string) string {
+		return fmt.Sprintf("Not checked: %s, because %s.", english.List(names[reason]), reason)
+	})
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/castaway-kv/castaway/internal/english"
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/linearize/internal/format"
 )
 
@@ -148,7 +149,7 @@ type Section struct {
 // stale reads. It omits empty lists.
 func (e Explanation) Sections() []Section {
 	const maxStaleReads = 3
-	staleReads := e.StaleReads[:min(len(e.StaleReads), maxStaleReads)]
+	staleReads := lists.First(e.StaleReads, maxStaleReads)
 
 	writes := english.Plural(len(e.Timeouts), "this write", "these writes")
 	reads := english.Plural(len(staleReads), "This serializable read was", "These serializable reads were")

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"sort"
 
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/internal/minimize"
 )
 
@@ -136,7 +137,7 @@ func (c *modelMinimizer[S, I, O]) firstViolationTime(blamedOps []int) int64 {
 
 // responsesUntil returns the history indices of the partition's operations that had a response at endTime.
 func (c *modelMinimizer[S, I, O]) responsesUntil(endTime int64) []int {
-	return slices.DeleteFunc(slices.Clone(c.partition), func(i int) bool {
+	return lists.Without(c.partition, func(i int) bool {
 		return c.history[i].Outcome != Completed || c.history[i].Return > endTime
 	})
 }
@@ -183,7 +184,7 @@ func (c *modelMinimizer[S, I, O]) run(mc *modelChecker[S, I, O]) (v Verdict) {
 // the others. It first tries to keep only the responses at the history indices in suspects.
 func (c *modelMinimizer[S, I, O]) minimize(endTime int64, suspects []int) Contradiction {
 	kept := c.responsesUntil(endTime)
-	likely := slices.DeleteFunc(slices.Clone(kept), func(i int) bool { return !slices.Contains(suspects, i) })
+	likely := lists.Filter(kept, func(i int) bool { return slices.Contains(suspects, i) })
 	if c.check(endTime, likely) == Violation {
 		kept = likely
 	}

@@ -91,7 +91,8 @@ func checkRegister[S, I, O any](
 	mc.budget.Steps += int64(len(seg.ops))
 
 	start := registerOp{
-		Access:      Access{Writes: true, Written: initial},
+		Writes:      true,
+		Written:     initial,
 		index:       -1,
 		hasResponse: true,
 		call:        math.MinInt64,
@@ -237,7 +238,7 @@ func (r *registerChecker) sortedBlocks() ([]valueBlock, registerViolation) {
 		b := valueBlock{firstToReturn: group.writer, lastCalled: group.writer}
 		for ; group != nil; group = group.next {
 			group.inBlock = true
-			slices.SortStableFunc(group.reads, func(a, b *registerOp) int { return cmp.Compare(a.call, b.call) })
+			slices.SortStableFunc(group.reads, byCall)
 			b.add(group.writer)
 			for _, read := range group.reads {
 				b.add(read)
@@ -330,7 +331,7 @@ func (r *registerChecker) insertFailedSwaps() bool {
 	// Each swap takes the first position that its value and real time allow. None can precede r.order[0], the initial
 	// write.
 	waiting := r.failedSwaps
-	slices.SortFunc(waiting, func(a, b *registerOp) int { return cmp.Compare(a.call, b.call) })
+	slices.SortFunc(waiting, byCall)
 	var merged []*registerOp
 	var value any
 	swapDeadline := int64(math.MaxInt64) // the earliest return of a swap that waits for another value
@@ -363,3 +364,5 @@ func (r *registerChecker) insertFailedSwaps() bool {
 	r.order = merged
 	return len(waiting) == 0
 }
+
+func byCall(a, b *registerOp) int { return cmp.Compare(a.call, b.call) }

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/rafttest/internal/clients"
 	"github.com/castaway-kv/castaway/rafttest/internal/faults"
 	"github.com/castaway-kv/castaway/rafttest/internal/lab"
@@ -276,11 +277,7 @@ func (c *cluster) isolatedClients(f faults.Fault) (list []int) {
 
 // formatClients returns the names of the clients with the given node IDs: "a and c".
 func (c *cluster) formatClients(ids []int) string {
-	var names []string
-	for _, id := range ids {
-		names = append(names, clients.Name(id-len(c.members)))
-	}
-	return strings.Join(names, " and ")
+	return strings.Join(lists.Map(ids, func(id int) string { return clients.Name(id - len(c.members)) }), " and ")
 }
 
 // checkHistory returns nil unless it finds that the clients' history is not linearizable.

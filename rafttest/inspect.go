@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/castaway-kv/castaway/internal/goruntime"
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/rafttest/internal/failure"
 	"github.com/castaway-kv/castaway/rafttest/internal/locks"
 	"github.com/castaway-kv/castaway/rafttest/internal/message"
@@ -137,7 +138,7 @@ func (i *inspector) movedCommands(v message.Variable) []string {
 
 // without returns the elements of list that sorted lacks.
 func without(list, sorted []string) []string {
-	return slices.DeleteFunc(slices.Clone(list), func(s string) bool {
+	return lists.Without(list, func(s string) bool {
 		_, found := slices.BinarySearch(sorted, s)
 		return found
 	})

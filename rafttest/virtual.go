@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/castaway-kv/castaway/internal/goruntime"
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/internal/seedtest"
 	"github.com/castaway-kv/castaway/internal/seedtest/gotest"
 	"github.com/castaway-kv/castaway/rafttest/internal/locks"
@@ -243,7 +244,7 @@ func (s *testSearch) interpret(task testTask, exit gotest.Exit[testRecord], err 
 func (r *testRecord) add(later testRecord) {
 	r.Began = r.Began || later.Began
 	r.CallsRun = r.CallsRun || later.CallsRun
-	r.Events = append(r.Events[max(0, len(r.Events)-virtual.MaxEvents):], later.Events...)
+	r.Events = append(lists.Last(r.Events, virtual.MaxEvents), later.Events...)
 	r.Stall = cmp.Or(r.Stall, later.Stall)
 	r.StallCause = cmp.Or(r.StallCause, later.StallCause)
 	r.End = cmp.Or(r.End, later.End)

@@ -9,6 +9,7 @@ import (
 	"github.com/castaway-kv/castaway/etcdtest/faults"
 	"github.com/castaway-kv/castaway/etcdtest/internal/outcome"
 	"github.com/castaway-kv/castaway/etcdtest/simserver"
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/raftsim/action"
 )
 
@@ -237,7 +238,7 @@ func (g *generator) clientPartition() outage {
 
 // leases returns the leases that this fault may outlast.
 func (g *generator) leases() []simserver.Lease {
-	return slices.DeleteFunc(slices.Clone(g.Leases), func(l simserver.Lease) bool { return l.TTL > g.maxTTL })
+	return lists.Without(g.Leases, func(l simserver.Lease) bool { return l.TTL > g.maxTTL })
 }
 
 // leaseOutage outlasts a lease, usually the longest. If its holder is partitioned, the lease expires. If the cluster is

@@ -12,6 +12,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/castaway-kv/castaway/etcdtest/internal/outcome"
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
@@ -127,7 +128,7 @@ func (c *Cluster) parseMembers(names []string) (members []action.Target, err err
 func onMembers(verb, client string, members []action.Target, apply func(*Cluster, []raft.ID, string) error) Command {
 	names := action.FormatTargets(members)
 	return Command{text: strings.TrimSpace(verb + " " + names), apply: func(c *Cluster) error {
-		ids := slices.DeleteFunc(slices.Clone(c.memberIDs()), func(id raft.ID) bool {
+		ids := lists.Without(c.memberIDs(), func(id raft.ID) bool {
 			return len(members) > 0 && !slices.Contains(members, action.Target(id))
 		})
 		return c.submitAndWait(input{client: client, content: verb}, func(unit.Time) error {

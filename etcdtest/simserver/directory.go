@@ -8,6 +8,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim/action"
@@ -91,7 +92,7 @@ func translateRefusal(err error) error {
 
 // without returns a copy of members that lacks id.
 func without(members []raft.ID, id raft.ID) []raft.ID {
-	return slices.DeleteFunc(slices.Clone(members), func(other raft.ID) bool { return other == id })
+	return lists.Without(members, func(other raft.ID) bool { return other == id })
 }
 
 // Add enters a new member with an ID above lastID, and returns the action that adds it to the cluster.

@@ -51,7 +51,7 @@ func (m *Member) Members(ctx context.Context, linearizable bool) (list []api.Mem
 
 // confirmState waits until the member has applied all that was committed before the call. It does so with a read.
 func (m *Member) confirmState(ctx context.Context) error {
-	read := kv.RangeRequest{Span: kv.Span{Key: "~castaway/member-list"}, CountOnly: true}
+	read := kv.RangeRequest{Key: "~castaway/member-list", CountOnly: true}
 	_, err := m.Do(server.WithFullAccess(ctx), read)
 	return err
 }

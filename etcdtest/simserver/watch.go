@@ -11,6 +11,7 @@ import (
 
 	"github.com/castaway-kv/castaway/etcdtest/internal/outcome"
 	"github.com/castaway-kv/castaway/etcdtest/internal/steps"
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/watch"
 	"github.com/castaway-kv/castaway/raft"
@@ -552,7 +553,7 @@ func (x *watcher) forward(p position, r watch.Response, next unit.Time) {
 func (x *watcher) forwardEvents(p position, r watch.Response) {
 	r.Events = outcome.WithoutNeighbour(r.Events)
 	if x.create.NoPut || x.create.NoDelete {
-		r.Events = slices.DeleteFunc(slices.Clone(r.Events), func(e kv.Event) bool {
+		r.Events = lists.Without(r.Events, func(e kv.Event) bool {
 			return (x.create.NoPut && e.Kind == kv.EventPut) || (x.create.NoDelete && e.Kind == kv.EventDelete)
 		})
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/anishathalye/porcupine"
 
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/linearize/internal/budget"
 	"github.com/castaway-kv/castaway/linearize/internal/format"
@@ -423,9 +424,7 @@ func (c *Checker) describeViolation(
 	for _, i := range v.Order {
 		linearized[i] = true
 	}
-	rest := slices.DeleteFunc(slices.Clone(ops), func(op porcupine.Operation) bool {
-		return linearized[op.Input.(int)]
-	})
+	rest := lists.Without(ops, func(op porcupine.Operation) bool { return linearized[op.Input.(int)] })
 	first := slices.MinFunc(rest, func(a, b porcupine.Operation) int { return cmp.Compare(a.Return, b.Return) })
 
 	v.Conflict = []int{first.Input.(int)}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"sort"
 
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
@@ -151,7 +152,7 @@ func (inc *Incremental) Apply(a *linearize.AppliedEntry) {
 	err := inc.store.ApplyLogged(a.Request)
 	changed := inc.replayed.record(inc.entries, a, inc.store, mark, err)
 	compactions := inc.replayed.compactions
-	inc.replayed.compactions = compactions[max(0, len(compactions)-maxCompactions):]
+	inc.replayed.compactions = lists.Last(compactions, maxCompactions)
 
 	inc.entries++
 	inc.recent = append(inc.recent, recentEntry{a.Request, mark, inc.store.Revision(), err == nil})

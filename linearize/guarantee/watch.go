@@ -3,6 +3,7 @@ package guarantee
 import (
 	"slices"
 
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize/internal/format"
 	"github.com/castaway-kv/castaway/linearize/internal/spec"
@@ -161,7 +162,7 @@ func (w *watchChecker) matches(e *kv.Event) bool {
 
 // matchingEvents returns the events of revision r that the watch must receive.
 func (w *watchChecker) matchingEvents(r kv.Revision) []kv.Event {
-	return slices.DeleteFunc(slices.Clone(w.allEvents(r)), func(e kv.Event) bool { return !w.matches(&e) })
+	return lists.Filter(w.allEvents(r), func(e kv.Event) bool { return w.matches(&e) })
 }
 
 // hasMatchingEvent reports whether the watch must receive any event of revision r.

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"sort"
 
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/internal/minimize"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
@@ -30,9 +31,7 @@ func Explain(h linearize.History, v linearize.Verdict, opts linearize.Options) l
 	e := linearize.NewExplanation(v, c, describe)
 
 	if v.Serializable > 0 {
-		for _, i := range findStaleReads(h) {
-			e.StaleReads = append(e.StaleReads, describe(i))
-		}
+		e.StaleReads = lists.Map(findStaleReads(h), describe)
 	}
 	if v.Result == linearize.Violation && v.Algorithm == linearize.RevisionOrder {
 		e.ValuesResult = CheckValues(h, linearize.Options{Steps: maxValuesSteps, Poll: opts.Poll}).Result.String()

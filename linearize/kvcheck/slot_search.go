@@ -5,6 +5,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/linearize/internal/spec"
@@ -16,7 +17,7 @@ import (
 func (rp *replayer) linearizeReadSlot(from int) int {
 	to := rp.slotEnd(from)
 	// Skip the lease revokes that were already replayed as the write of this revision.
-	ops := slices.DeleteFunc(slices.Clone(rp.order[from:to]), func(i int) bool { return rp.earlyRevokes[i] })
+	ops := lists.Without(rp.order[from:to], func(i int) bool { return rp.earlyRevokes[i] })
 	if !slices.ContainsFunc(ops, func(i int) bool { return spec.IsRevisionless(rp.history[i].Request) }) {
 		for at := from; at < to; at++ {
 			if !rp.earlyRevokes[rp.order[at]] && !rp.linearizeOp(at) {
@@ -81,7 +82,7 @@ func (rp *replayer) updateDeadlines(ops []int, deadlines []int64) {
 // is valid too, but implies that the lease expired at once. The search may never correct that, because it varies the
 // end of the order first, and seven concurrent operations already have more than maxSlotOrders orders.
 func (rp *replayer) sortByLikelyOrder(ops []int) {
-	misses := slices.DeleteFunc(slices.Clone(ops), func(i int) bool { return !mayMissLease(rp.history[i].Response) })
+	misses := lists.Filter(ops, func(i int) bool { return mayMissLease(rp.history[i].Response) })
 
 	// missedBy counts the concurrent reads that missed each grant. The more there are, the later it took effect.
 	missedBy := map[int]int{}

@@ -8,6 +8,7 @@ import (
 	"sort"
 
 	"github.com/castaway-kv/castaway/internal/english"
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/linearize"
 )
 
@@ -154,7 +155,7 @@ func (h counterHistory) tooLow(i, earlier int, value int64) *linearize.Solution 
 	}
 
 	const maxListed = 20 // a final read can follow thousands
-	conflict := append([]int{i, earlier}, adds[max(0, len(adds)-maxListed):]...)
+	conflict := append([]int{i, earlier}, lists.Last(adds, maxListed)...)
 	return violation(conflict, "can't be right: %s", reason)
 }
 

@@ -115,12 +115,10 @@ func shapeOf(entries []history.Entry) *historyShape {
 // hasListAppend reports whether txn, a Jepsen transaction of the form [[f key value] …], contains an append.
 func hasListAppend(txn any) bool {
 	list, _ := txn.([]any)
-	for _, item := range list {
-		if op, ok := item.([]any); ok && len(op) > 0 && history.Text(op[0]) == "append" {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(list, func(item any) bool {
+		op, _ := item.([]any)
+		return len(op) > 0 && history.Text(op[0]) == "append"
+	})
 }
 
 // SplitKeys detects histories from Jepsen's independent (multi-key) generators, in which all values are [key value]

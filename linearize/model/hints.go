@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/internal/minimize"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/linearize/history"
@@ -317,7 +318,7 @@ func (t *hintSearch) similarValueHints() []string {
 		}
 	}
 
-	for _, normalized := range order[:min(len(order), maxHintCandidates)] {
+	for _, normalized := range lists.First(order, maxHintCandidates) {
 		one, other := alike[normalized][0], alike[normalized][1]
 		// If only one of the two is a string, that is the one to replace.
 		if _, isText := one.(string); !isText {

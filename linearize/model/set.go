@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/linearize/history"
 )
@@ -64,10 +65,9 @@ func (e *setElements) toSet(list []any) (set elementSet, err error) {
 // format lists up to 20 elements of set.
 func (e *setElements) format(set elementSet) string {
 	const maxListed = 20
-	var texts []string
-	for _, n := range set.bits.without(nil)[:min(set.size, maxListed)] {
-		texts = append(texts, history.Text(e.values[n]))
-	}
+	texts := lists.Map(lists.First(set.bits.without(nil), maxListed), func(n int) string {
+		return history.Text(e.values[n])
+	})
 
 	if set.size > maxListed {
 		return fmt.Sprintf("%d elements: %s …", set.size, strings.Join(texts, " "))

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/linearize/history"
@@ -25,16 +26,11 @@ func toScalar(v any) any {
 	case strictNumber:
 		return int64(v)
 	case []any:
-		items := make([]string, len(v))
-		for i, e := range v {
-			items[i] = formatElement(e)
-		}
-		return composite("[" + strings.Join(items, " ") + "]")
+		return composite("[" + strings.Join(lists.Map(v, formatElement), " ") + "]")
 	case map[string]any:
-		items := make([]string, 0, len(v))
-		for _, k := range slices.Sorted(maps.Keys(v)) {
-			items = append(items, formatElement(k)+" "+formatElement(v[k]))
-		}
+		items := lists.Map(slices.Sorted(maps.Keys(v)), func(k string) string {
+			return formatElement(k) + " " + formatElement(v[k])
+		})
 		return composite("{" + strings.Join(items, ", ") + "}")
 	}
 

@@ -11,6 +11,7 @@ import (
 	"sort"
 	"strings"
 
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/linearize/history"
 )
@@ -173,7 +174,7 @@ func (p *Picture) visibleBars() []Bar {
 			next = end
 		}
 	}
-	return some[:min(len(some), maxBars)]
+	return lists.First(some, maxBars)
 }
 
 // position returns the place on the time axis of the first event at or after time.

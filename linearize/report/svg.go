@@ -6,6 +6,7 @@ import (
 	"slices"
 	"unicode/utf8"
 
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/internal/markup"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/linearize/history"
@@ -65,9 +66,9 @@ type row struct {
 // draw draws the row y pixels from the top, and returns the y of the next row.
 func (r *row) draw(y int) int {
 	// Only clients with an operation in this row get a lane.
-	clients := slices.DeleteFunc(slices.Clone(r.clients), func(client string) bool { return r.barsOf(client) == nil })
+	clients := lists.Without(r.clients, func(client string) bool { return r.barsOf(client) == nil })
 	// Each band, which is the period of a fault, has a line for its name above the lanes.
-	bands := slices.DeleteFunc(slices.Clone(r.bands), func(b history.Band) bool {
+	bands := lists.Without(r.bands, func(b history.Band) bool {
 		return r.position(b.From) >= r.last || r.position(b.To) < r.first
 	})
 	top := y + bandHeight*len(bands)

@@ -18,6 +18,7 @@ import (
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/status"
 
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/server/internal/admission"
 )
 
@@ -267,7 +268,7 @@ func (b *streamBody) Read(p []byte) (n int, err error) {
 		b.granted = true
 	}
 
-	n, err = b.ReadCloser.Read(p[:min(len(p), streamWindowBytes)])
+	n, err = b.ReadCloser.Read(lists.First(p, streamWindowBytes))
 	b.messageBytes += int64(n)
 	return n, err
 }

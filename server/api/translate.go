@@ -12,6 +12,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/auth"
 	"github.com/castaway-kv/castaway/kv/watch"
@@ -167,19 +168,13 @@ func ResponseToWire(response kv.Response) any {
 	case kv.LeaseKeepAliveResponse:
 		return &pb.LeaseKeepAliveResponse{Header: header, ID: int64(r.ID), TTL: int64(r.TTL)}
 	case kv.LeaseTimeToLiveResponse:
-		out := &pb.LeaseTimeToLiveResponse{
+		return &pb.LeaseTimeToLiveResponse{
 			Header: header, ID: int64(r.ID), TTL: int64(r.TTL), GrantedTTL: int64(r.Granted),
+			Keys: lists.Map(r.Keys, readOnlyBytes),
 		}
-		for _, k := range r.Keys {
-			out.Keys = append(out.Keys, readOnlyBytes(k))
-		}
-		return out
 	case kv.LeaseListResponse:
-		out := &pb.LeaseLeasesResponse{Header: header}
-		for _, id := range r.Leases {
-			out.Leases = append(out.Leases, &pb.LeaseStatus{ID: int64(id)})
-		}
-		return out
+		leases := lists.Map(r.Leases, func(id kv.LeaseID) *pb.LeaseStatus { return &pb.LeaseStatus{ID: int64(id)} })
+		return &pb.LeaseLeasesResponse{Header: header, Leases: leases}
 	case kv.AlarmResponse:
 		out := &pb.AlarmResponse{Header: header}
 		for _, a := range r.Alarms {

@@ -6,6 +6,7 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/mvccpb"
 
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/kv"
 )
 
@@ -21,11 +22,8 @@ func ResponseFromWire(response any) kv.Response {
 	case *pb.DeleteRangeResponse:
 		return kv.DeleteRangeResponse{Header: header(r.Header), Deleted: r.Deleted, PrevKVs: pairsFromWire(r.PrevKvs)}
 	case *pb.TxnResponse:
-		txn := kv.TxnResponse{Header: header(r.Header), Succeeded: r.Succeeded}
-		for _, op := range r.Responses {
-			txn.Responses = append(txn.Responses, operationFromWire(op))
-		}
-		return txn
+		responses := lists.Map(r.Responses, operationFromWire)
+		return kv.TxnResponse{Header: header(r.Header), Succeeded: r.Succeeded, Responses: responses}
 	default:
 		panic(fmt.Sprintf("api: unknown response %T", response))
 	}
@@ -47,11 +45,8 @@ func operationFromWire(op *pb.ResponseOp) kv.Response {
 	}
 }
 
-func pairsFromWire(pairs []*mvccpb.KeyValue) (out []kv.KeyValue) {
-	for _, p := range pairs {
-		out = append(out, *pairFromWire(p))
-	}
-	return out
+func pairsFromWire(pairs []*mvccpb.KeyValue) []kv.KeyValue {
+	return lists.Map(pairs, func(p *mvccpb.KeyValue) kv.KeyValue { return *pairFromWire(p) })
 }
 
 func pairFromWire(pair *mvccpb.KeyValue) *kv.KeyValue {

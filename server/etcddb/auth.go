@@ -15,6 +15,7 @@ import (
 	"go.etcd.io/etcd/api/v3/authpb"
 	"google.golang.org/protobuf/proto"
 
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/kv/auth"
 	"github.com/castaway-kv/castaway/server/internal/etcdformat"
 )
@@ -133,9 +134,6 @@ func decodeRole(value []byte) (*auth.Role, error) {
 		return nil, err
 	}
 
-	role := &auth.Role{Name: string(r.Name)}
-	for _, p := range r.KeyPermission {
-		role.Permissions = append(role.Permissions, etcdformat.PermissionFromWire(p))
-	}
-	return role, nil
+	permissions := lists.Map(r.KeyPermission, etcdformat.PermissionFromWire)
+	return &auth.Role{Name: string(r.Name), Permissions: permissions}, nil
 }

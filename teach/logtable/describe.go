@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/castaway-kv/castaway/internal/english"
+	"github.com/castaway-kv/castaway/internal/lists"
 )
 
 // This file has the sentences that both the command and the page show.
@@ -149,11 +150,8 @@ func (s *Solution) DescribeMember(member int) Statement {
 }
 
 // RefusingCells returns the last entries of the members that refuse to vote for a member.
-func (s *Solution) RefusingCells(member int) (cells []Cell) {
-	for _, m := range refusersOf(s.Logs, s.Logs[member]) {
-		cells = append(cells, Cell{m, len(s.Logs[m]) - 1})
-	}
-	return cells
+func (s *Solution) RefusingCells(member int) []Cell {
+	return lists.Map(refusersOf(s.Logs, s.Logs[member]), func(m int) Cell { return Cell{m, len(s.Logs[m]) - 1} })
 }
 
 // CopiesOf returns all cells that have the same entry as c.

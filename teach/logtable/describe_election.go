@@ -42,10 +42,9 @@ func (e *LostElection) refusalsWith(p proof) []Refusal {
 
 // describeHolders words the refusals of provesByHolders in the election of term.
 func (t *Table) describeHolders(refusals []Refusal, term int) string {
-	var clauses []string
-	for _, r := range refusals {
-		clauses = append(clauses, listMembers(membersAt(r.Cells))+" already had "+nameEntry(t.entryAt(r.Cells[0])))
-	}
+	clauses := lists.Map(refusals, func(r Refusal) string {
+		return listMembers(membersAt(r.Cells)) + " already had " + nameEntry(t.entryAt(r.Cells[0]))
+	})
 
 	leaders := fmt.Sprint("the leader of term ", term)
 	if term < t.Term {
@@ -97,11 +96,7 @@ func (t *Table) describeFailedSearch(e *LostElection) []string {
 
 // listEntries returns a list such as "#2 of term 2 (at S1 and S2) and #2 of term 3 (at S3)".
 func (t *Table) listEntries(refusals []Refusal) string {
-	var items []string
-	for _, r := range refusals {
-		items = append(items, t.locateEntry(r.Cells))
-	}
-	return english.List(items)
+	return english.List(lists.Map(refusals, func(r Refusal) string { return t.locateEntry(r.Cells) }))
 }
 
 // locateEntry names the entry that cells share, and their members.

@@ -3,6 +3,8 @@ package logtable
 import (
 	"iter"
 	"slices"
+
+	"github.com/castaway-kv/castaway/internal/lists"
 )
 
 // LostElection is an election that a table requires, but that its candidate can't have won.
@@ -99,11 +101,8 @@ func (t *Table) firstEntriesOf(term int) []Cell {
 }
 
 // logsBefore returns the logs without their entries of term and later terms.
-func (t *Table) logsBefore(term int) (logs []Log) {
-	for _, l := range t.Logs {
-		logs = append(logs, l.before(term))
-	}
-	return logs
+func (t *Table) logsBefore(term int) []Log {
+	return lists.Map(t.Logs, func(l Log) Log { return l.before(term) })
 }
 
 // possibleRefusals returns a refusal without proof for each different log in logsBefore that is newer than the
@@ -149,10 +148,7 @@ func (t *Table) provenRefusals(term int) (refusals []Refusal) {
 		case t.endsBranch(entry, term):
 			refusals = append(refusals, Refusal{Cells: r.Cells, Votes: 1, proof: provesBySurvival})
 		case isSenderShown && senderLog == entry:
-			var cells []Cell
-			for _, m := range membersAt(t.firstEntriesOf(sender)) {
-				cells = append(cells, Cell{m, len(entry) - 1})
-			}
+			cells := lists.Map(membersAt(t.firstEntriesOf(sender)), func(m int) Cell { return Cell{m, len(entry) - 1} })
 			refusals = append(refusals, Refusal{Cells: cells, Votes: 1, proof: provesByLeader, laterTerm: sender})
 		}
 	}

@@ -107,10 +107,9 @@ func (s *Solution) describeHiddenStep(h hiddenStep) string {
 	for _, c := range h.lateCopies {
 		receivers[s.entryAt(c)] = append(receivers[s.entryAt(c)], c.Member)
 	}
-	var copies []string
-	for _, entry := range slices.Sorted(maps.Keys(receivers)) {
-		copies = append(copies, nameEntry(entry)+" to "+listMembers(receivers[entry]))
-	}
+	copies := lists.Map(slices.Sorted(maps.Keys(receivers)), func(entry Log) string {
+		return nameEntry(entry) + " to " + listMembers(receivers[entry])
+	})
 	if len(copies) > 0 {
 		actions = append(actions, "only then copies "+english.List(copies))
 	} else if len(h.followers) > 0 {

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/castaway-kv/castaway/internal/lists"
 )
 
 // The limits of a table. The package's comment explains MaxMembers.
@@ -50,19 +52,13 @@ func (t *Table) entryAt(c Cell) Log {
 }
 
 // cellsOf returns the cells of all copies of the given entry.
-func (t *Table) cellsOf(entry Log) (cells []Cell) {
-	for _, m := range holdersOf(t.Logs, entry) {
-		cells = append(cells, Cell{m, len(entry) - 1})
-	}
-	return cells
+func (t *Table) cellsOf(entry Log) []Cell {
+	return lists.Map(holdersOf(t.Logs, entry), func(m int) Cell { return Cell{m, len(entry) - 1} })
 }
 
 // membersAt returns the member of each cell.
-func membersAt(cells []Cell) (members []int) {
-	for _, c := range cells {
-		members = append(members, c.Member)
-	}
-	return members
+func membersAt(cells []Cell) []int {
+	return lists.Map(cells, func(c Cell) int { return c.Member })
 }
 
 // isMarked reports whether the table marks the leader of term.

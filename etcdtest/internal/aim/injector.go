@@ -18,6 +18,7 @@ import (
 	"github.com/castaway-kv/castaway/etcdtest/internal/stall"
 	"github.com/castaway-kv/castaway/etcdtest/simserver"
 	"github.com/castaway-kv/castaway/internal/goruntime"
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/internal/seedtest"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raft"
@@ -163,7 +164,7 @@ type call struct {
 
 // NewInjector returns an injector for those shots of a plan that are in the selection.
 func NewInjector(sim *inject.Session, plan Plan, selection seedtest.Selection, reconnect func()) *Injector {
-	plan.Shots = slices.DeleteFunc(slices.Clone(plan.Shots), func(s Shot) bool { return !selection.Includes(s.ID) })
+	plan.Shots = lists.Filter(plan.Shots, func(s Shot) bool { return selection.Includes(s.ID) })
 	in := &Injector{
 		sim: sim, plan: plan, reconnect: reconnect, began: time.Now(), quietFrom: time.Minute,
 		sites: map[Site]*Usage{}, patterns: map[Site]int{}, clients: map[string]*client{},

@@ -9,6 +9,7 @@ import (
 
 	"github.com/castaway-kv/castaway/etcdtest/faults"
 	"github.com/castaway-kv/castaway/etcdtest/internal/stall"
+	"github.com/castaway-kv/castaway/internal/lists"
 )
 
 // Config says what a Search tries.
@@ -105,7 +106,7 @@ func (s *Search) rowOf(u Usage) *row {
 
 // kindsAt returns the kinds that the fault with the given index in a plan may have at a site.
 func (s *Search) kindsAt(u *Usage, index int) []aimedKind {
-	return slices.DeleteFunc(slices.Clone(aimedKinds), func(k aimedKind) bool {
+	return lists.Without(aimedKinds, func(k aimedKind) bool {
 		return !k.appliesTo(u) || !s.config.Kinds.Has(k.kind) || !s.config.Only.allow(index, k.kind, u)
 	})
 }

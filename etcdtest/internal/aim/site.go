@@ -9,6 +9,7 @@ import (
 	"github.com/castaway-kv/castaway/etcdtest/faults"
 	"github.com/castaway-kv/castaway/etcdtest/internal/stall"
 	"github.com/castaway-kv/castaway/internal/goruntime"
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/kv"
 )
 
@@ -78,12 +79,7 @@ func (u *Usage) addTraits(call *Usage) {
 }
 
 // functions returns the names of the functions on the stack, the innermost first.
-func (u *Usage) functions() (names []string) {
-	for _, f := range u.Frames {
-		names = append(names, functionName(f))
-	}
-	return slices.Compact(names)
-}
+func (u *Usage) functions() []string { return slices.Compact(lists.Map(u.Frames, functionName)) }
 
 // functionName omits the package, the receiver and the numbers of closures, which edits often change.
 func functionName(f goruntime.Frame) string {

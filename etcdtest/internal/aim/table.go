@@ -10,6 +10,7 @@ import (
 
 	"github.com/castaway-kv/castaway/etcdtest/faults"
 	"github.com/castaway-kv/castaway/internal/english"
+	"github.com/castaway-kv/castaway/internal/lists"
 )
 
 // isCovered reports whether a fault has had its effect at a site, and the test has passed or accepted the failure.
@@ -51,9 +52,9 @@ func (r *row) isComplete() bool {
 // gaps. The sites at which no fault was tested come last.
 func (s *Search) Table() string {
 	const maxCompleteRows = 20
-	rows := slices.DeleteFunc(slices.Clone(s.rows), (*row).isNeverHit)
-	kinds := slices.DeleteFunc(slices.Clone(aimedKinds), func(k aimedKind) bool {
-		return !slices.ContainsFunc(rows, func(r *row) bool { return r.cells[k.kind] != "" })
+	rows := lists.Without(s.rows, (*row).isNeverHit)
+	kinds := lists.Filter(aimedKinds, func(k aimedKind) bool {
+		return slices.ContainsFunc(rows, func(r *row) bool { return r.cells[k.kind] != "" })
 	})
 
 	var text strings.Builder

@@ -9,6 +9,7 @@ import (
 	"github.com/castaway-kv/castaway/etcdtest/faults"
 	"github.com/castaway-kv/castaway/etcdtest/internal/outcome"
 	"github.com/castaway-kv/castaway/internal/english"
+	"github.com/castaway-kv/castaway/internal/lists"
 )
 
 // Bounds limit what happens in one schedule.
@@ -24,7 +25,7 @@ type Bounds struct {
 // outcomes returns the rows of the table that Explore can give, and that are of the allowed kinds.
 func (b Bounds) outcomes() []*outcome.Outcome {
 	isOff := func(o *outcome.Outcome) bool { return !o.Hits(o.Needs, b.Kinds) }
-	return slices.DeleteFunc(slices.Clone(outcome.Table), isOff)
+	return lists.Without(outcome.Table, isOff)
 }
 
 // String returns a phrase such as "with at most 1 fault and 1 delay of 3s".

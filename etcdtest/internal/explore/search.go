@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/castaway-kv/castaway/internal/english"
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/internal/mix"
 )
 
@@ -28,10 +29,7 @@ func (s Schedule) String() string {
 		return "default"
 	}
 
-	var texts []string
-	for _, d := range s.Deviations {
-		texts = append(texts, fmt.Sprint(d.Step, ":", d.Move))
-	}
+	texts := lists.Map(s.Deviations, func(d Deviation) string { return fmt.Sprint(d.Step, ":", d.Move) })
 	return strings.Join(texts, ",")
 }
 
@@ -146,15 +144,12 @@ func (n *node) schedule() Schedule {
 }
 
 // Next returns up to n of the schedules that come next, without removing them. It is empty at the end of the search.
-func (s *Search) Next(n int) (list []Schedule) {
+func (s *Search) Next(n int) []Schedule {
 	if s.Finished == 0 {
 		return []Schedule{{}}
 	}
 
-	for _, x := range s.queue[:min(n, len(s.queue), max(s.Limit-s.Finished, 0))] {
-		list = append(list, x.schedule())
-	}
-	return list
+	return lists.Map(s.queue[:min(n, len(s.queue), max(s.Limit-s.Finished, 0))], (*node).schedule)
 }
 
 // Add records that the first schedule of Next has ended.
@@ -243,10 +238,9 @@ func (s *Search) FormatPass(b Bounds) string {
 
 // FormatCoverage says in a few lines what the schedules have tried, and what none has.
 func (s *Search) FormatCoverage(b Bounds) (text string) {
-	var counts []string
-	for _, kind := range slices.Sorted(maps.Keys(s.tried)) {
-		counts = append(counts, fmt.Sprintf("%s (%d)", kind, s.tried[kind]))
-	}
+	counts := lists.Map(slices.Sorted(maps.Keys(s.tried)), func(kind string) string {
+		return fmt.Sprintf("%s (%d)", kind, s.tried[kind])
+	})
 
 	if len(counts) > 0 {
 		text = "Tried: " + strings.Join(counts, ", ") + ".\n"

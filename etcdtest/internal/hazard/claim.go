@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/castaway-kv/castaway/etcdtest/internal/steps"
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/kv"
 )
 
@@ -26,7 +27,10 @@ type claim struct {
 // maxLookahead limits how many of a client's calls a rule searches for a related one, which bounds its time.
 const maxLookahead = 500
 
-func firstCalls(list []*call) []*call { return list[:min(len(list), maxLookahead)] }
+// followingCalls returns the first calls that the client of c sent after c had returned.
+func (c *call) followingCalls() []*call {
+	return lists.First(c.client.callsAfter(c.returned), maxLookahead)
+}
 
 func isClaim(body any, e kv.Event) bool {
 	if e.Kind != kv.EventPut || e.KV.Version != 1 || e.KV.Lease == 0 {
@@ -153,7 +157,7 @@ func (c *call) attemptsClaim() bool {
 func (c *claim) findLock() kv.Span {
 	const maxCalls = 8
 	calls := c.by.client.callsAfter(c.by.sent - 1)
-	for _, next := range slices.Concat(c.acquisition, calls[:min(len(calls), maxCalls)]) {
+	for _, next := range slices.Concat(c.acquisition, lists.First(calls, maxCalls)) {
 		for _, operation := range operationsOf(next.Body) {
 			read, _ := operation.(kv.RangeRequest)
 			isByAge := read.Target == kv.SortByCreate || read.MaxCreateRevision > 0

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/castaway-kv/castaway/etcdtest/internal/steps"
+	"github.com/castaway-kv/castaway/internal/lists"
 )
 
 // The kinds of hazards, which the reference lists too.
@@ -112,7 +113,7 @@ func (h *history) hazards(minStrength strength) (list []steps.Hazard) {
 	}
 
 	h.leases = h.record.Leases()
-	for _, f := range findings[:min(len(findings), maxHazards)] {
+	for _, f := range lists.First(findings, maxHazards) {
 		headline, cited := f.describe()
 		list = append(list, steps.Hazard{
 			Kind: f.kind, Site: f.site, Headline: headline, Steps: h.arrange(f.subject, cited),

@@ -3,6 +3,7 @@ package hazard
 import (
 	"slices"
 
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/kv"
 )
 
@@ -52,10 +53,8 @@ func comparesOf(body any) []kv.Compare {
 }
 
 // readSpans returns the keys that a call reads or compares.
-func (c *call) readSpans() (spans []kv.Span) {
-	for _, compare := range comparesOf(c.Body) {
-		spans = append(spans, compare.Span())
-	}
+func (c *call) readSpans() []kv.Span {
+	spans := lists.Map(comparesOf(c.Body), kv.Compare.Span)
 	for _, operation := range operationsOf(c.Body) {
 		if read, ok := operation.(kv.RangeRequest); ok {
 			spans = append(spans, read.Span)

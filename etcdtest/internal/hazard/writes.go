@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/castaway-kv/castaway/etcdtest/internal/steps"
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/kv"
 )
 
@@ -36,7 +37,7 @@ func (x *change) undoneCall() *call {
 	}
 
 	// A deletion that overtakes the put of a new key changes nothing.
-	for _, next := range firstCalls(x.by.client.callsAfter(x.by.returned)) {
+	for _, next := range x.by.followingCalls() {
 		deletion, ok := next.Body.(kv.DeleteRangeRequest)
 		if ok && x.isPut() && next.applied < x.at && deletion.Contains(x.key()) {
 			return next
@@ -49,7 +50,7 @@ func (x *change) undoneCall() *call {
 // the key, unless that call wrote it.
 func lastRead(x *change) *call {
 	earlier := x.by.client.callsBefore(x.by.sent)
-	for _, c := range slices.Backward(earlier[max(0, len(earlier)-maxLookahead):]) {
+	for _, c := range slices.Backward(lists.Last(earlier, maxLookahead)) {
 		switch {
 		case !c.isSameSender(x.by) || !c.hasSucceeded() || c.returned > x.by.sent:
 		case c.writes(x.key()) && !c.isRefused():
@@ -118,7 +119,7 @@ func (h *history) findRepeatedWrites() {
 
 // retry returns the sender's next successful write to the key if it came from the same line, and any read in between.
 func (x *change) retry() (retry, reread *call) {
-	for _, next := range firstCalls(x.by.client.callsAfter(x.by.returned)) {
+	for _, next := range x.by.followingCalls() {
 		isSameLine := next.Source == x.by.Source
 		// Each call of NewSTM has its own goroutine.
 		isRelated := next.isSameSender(x.by) || (next.Recipe == steps.STM && x.by.Recipe == steps.STM)
@@ -215,7 +216,7 @@ func (x *change) copyUnderNewKey() *change {
 		return nil
 	}
 
-	later := firstCalls(x.by.client.callsAfter(x.by.returned))
+	later := x.by.followingCalls()
 	i := slices.IndexFunc(later, func(c *call) bool {
 		return c.isSameSender(x.by) && c.hasSucceeded() && len(c.changes) > 0
 	})

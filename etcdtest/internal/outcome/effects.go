@@ -3,6 +3,7 @@ package outcome
 import (
 	"slices"
 
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/watch"
 )
@@ -67,7 +68,7 @@ func WithoutNeighbour(events []kv.Event) []kv.Event {
 	if !slices.ContainsFunc(events, isForeign) {
 		return events
 	}
-	return slices.DeleteFunc(slices.Clone(events), isForeign)
+	return lists.Without(events, isForeign)
 }
 
 // Split returns r as a lagging watcher may get it from a store at the given revision: one response for each revision,

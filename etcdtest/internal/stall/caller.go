@@ -10,6 +10,7 @@ import (
 
 	"github.com/castaway-kv/castaway/etcdtest/internal/steps"
 	"github.com/castaway-kv/castaway/internal/goruntime"
+	"github.com/castaway-kv/castaway/internal/lists"
 )
 
 // Caller returns the innermost lines of the program in the calling goroutine, or "" if there is none.
@@ -134,7 +135,7 @@ const maxLines = 5
 // formatLines returns the innermost lines of the program, so that calls through a wrapper differ.
 func formatLines(all []goruntime.Frame) string {
 	frames := programFrames(all)
-	return FormatFrames(frames[:min(len(frames), maxLines)])
+	return FormatFrames(lists.First(frames, maxLines))
 }
 
 // FrameSeparator separates the frames in a result of FormatFrames.

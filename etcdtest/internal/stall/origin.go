@@ -8,6 +8,7 @@ import (
 
 	"github.com/castaway-kv/castaway/etcdtest/internal/steps"
 	"github.com/castaway-kv/castaway/internal/goruntime"
+	"github.com/castaway-kv/castaway/internal/lists"
 )
 
 // CallOrigin is like Caller, but returns everything that a record needs to know about the caller.
@@ -26,7 +27,7 @@ func SiteOf(lines string) steps.Site {
 
 func newSite(source string, frames []goruntime.Frame) steps.Site {
 	s := steps.Site{Source: source}
-	for _, f := range frames[:min(len(frames), maxLines)] {
+	for _, f := range lists.First(frames, maxLines) {
 		s.Lines = append(s.Lines, steps.Line{File: f.File, Number: f.Line})
 	}
 	return s

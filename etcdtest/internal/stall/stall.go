@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/castaway-kv/castaway/internal/goruntime"
+	"github.com/castaway-kv/castaway/internal/lists"
 )
 
 // Stall says why virtual time does not pass.
@@ -71,7 +72,7 @@ func describe(s goruntime.Stall) string {
 				", which a goroutine outside the test holds or is waiting for. " + Remedy
 		}
 		if holders := locations(s.Bubble, waitsForResponse); len(holders) > 0 {
-			where += ", while another waits for a response at " + strings.Join(holders[:min(len(holders), 3)], " or ")
+			where += ", while another waits for a response at " + strings.Join(lists.First(holders, 3), " or ")
 		} else {
 			where += ", and no request is in flight"
 		}
@@ -143,7 +144,7 @@ func besideTest(all []goruntime.Goroutine) []string {
 	lines := locations(all, func(g goruntime.Goroutine) bool {
 		return !g.IsTest() && !g.Calls(project+"etcdtest/internal/process.(*Process).BlockIfDead")
 	})
-	return lines[:min(len(lines), maxLines)]
+	return lists.First(lines, maxLines)
 }
 
 // TimerLoops returns the lines of the goroutines that will continue without a response from etcd: those that sleep, or

@@ -11,6 +11,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/report/figure"
 )
@@ -118,7 +119,7 @@ func (n *narrator) responseStep(f Returned, p *progress) Step {
 	case nil:
 		s.Status = "OK"
 	case kv.RangeResponse:
-		r.KVs = r.KVs[:min(len(r.KVs), MaxPairs)]
+		r.KVs = lists.First(r.KVs, MaxPairs)
 		s.Status, s.Response, s.Tone = figure.FormatResponse(r)
 		if shown := int64(len(r.KVs)); shown > 0 && shown < r.Count {
 			s.Response += fmt.Sprintf(" (of %d keys)", r.Count)
@@ -176,7 +177,7 @@ const canceledByClient = "canceled by the client"
 
 // describeRevision returns the revision of some events, or 0 if there are none, and its changes.
 func describeRevision(events []kv.Event) (revision int64, changes []string) {
-	row := figure.RevisionRow(events[:min(len(events), MaxPairs)], nil)
+	row := figure.RevisionRow(lists.First(events, MaxPairs), nil)
 	if len(events) > MaxPairs {
 		row.Changes = append(row.Changes, fmt.Sprintf("and %d more", len(events)-MaxPairs))
 	}

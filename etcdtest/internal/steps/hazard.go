@@ -8,6 +8,7 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/internal/text/escape"
 )
 
@@ -35,7 +36,7 @@ func (h Hazard) IsLike(other Hazard) bool { return h.Kind == other.Kind && h.Sit
 
 // Quotes returns the code at the hazard's first and last lines, as far as it can be read.
 func (h Hazard) Quotes() (quotes []Quote) {
-	cited := slices.DeleteFunc(slices.Clone(h.Steps), func(c Citation) bool { return c.Line.File == "" })
+	cited := lists.Without(h.Steps, func(c Citation) bool { return c.Line.File == "" })
 	for i, c := range cited {
 		isFirst := i == 0 && c.Line != cited[len(cited)-1].Line
 		if !isFirst && i < len(cited)-1 {

@@ -143,9 +143,10 @@ func (t *Leases) expired(f Expired) Step {
 func (t *Leases) renewed() (list List) {
 	for _, l := range t.byID {
 		if l.renewedAt > 0 && !l.hasEnded {
-			list = append(list, Step{Source: l.source, Row: figure.Row{
-				Kind: figure.ReadRow, Client: l.client, Request: "lease " + l.name, Response: l.formatRenewal(),
-			}})
+			list = append(list, Step{
+				Source: l.source, Kind: figure.ReadRow, Client: l.client,
+				Request: "lease " + l.name, Response: l.formatRenewal(),
+			})
 		}
 	}
 	return list

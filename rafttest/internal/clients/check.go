@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/linearize"
 )
 
@@ -45,12 +46,7 @@ func isViolation(ops []*Operation) bool { return verdict(ops).Result == lineariz
 // shortestViolatingPrefix returns the shortest prefix of the history ops that is not linearizable, and the operation
 // whose response ends that prefix.
 func shortestViolatingPrefix(ops []*Operation) (prefix []*Operation, violating *Operation) {
-	var completed []*Operation
-	for _, o := range ops {
-		if o.Outcome == Completed {
-			completed = append(completed, o)
-		}
-	}
+	completed := lists.Filter(ops, func(o *Operation) bool { return o.Outcome == Completed })
 	slices.SortStableFunc(completed, func(a, b *Operation) int { return cmp.Compare(a.Return, b.Return) })
 
 	// The whole history is a violation, so the last operation needs no check.

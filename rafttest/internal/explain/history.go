@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/rafttest/internal/message"
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
@@ -140,7 +141,7 @@ func history(run *trace.Run) []*trace.Event {
 			h.addReplies(&e)
 		}
 	}
-	return slices.DeleteFunc(slices.Clone(h.all), func(e *trace.Event) bool { return !h.isSelected[e] })
+	return lists.Filter(h.all, func(e *trace.Event) bool { return h.isSelected[e] })
 }
 
 // addReplies adds the last replies to the requests of an operation that has returned.

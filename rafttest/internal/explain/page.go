@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/internal/markup"
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
@@ -37,7 +38,7 @@ func formatPage(run *trace.Run, list []section, command string) string {
 
 	w.Printf("<section><h2>Run it again</h2><pre>%s</pre>\n", command)
 	if all := run.Events; len(all) > 0 {
-		listed := all[max(0, len(all)-maxListed):]
+		listed := lists.Last(all, maxListed)
 		w.Printf("<details><summary>The last %d of %d events</summary><pre>%s</pre></details>\n",
 			len(listed), max(len(all), all[len(all)-1].Number), formatEvents(listed))
 	}

@@ -1,6 +1,10 @@
 package lab
 
-import "reflect"
+import (
+	"reflect"
+
+	"github.com/castaway-kv/castaway/internal/lists"
+)
 
 // labrpc.ClientEnd sends its requests to the channel ch, and each request has a channel for its reply. The following
 // unexported fields have had the same names in every year of the course:
@@ -42,11 +46,7 @@ func structIn(t reflect.Type, name string, container reflect.Kind) (reflect.Type
 
 // call calls a function of the student's.
 func call(function reflect.Value, args ...any) []reflect.Value {
-	var values []reflect.Value
-	for _, arg := range args {
-		values = append(values, reflect.ValueOf(arg))
-	}
-	return function.Call(values)
+	return function.Call(lists.Map(args, reflect.ValueOf))
 }
 
 // newPeers returns the []*labrpc.ClientEnd through which m reaches each member over the simulated network.

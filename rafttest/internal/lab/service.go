@@ -50,7 +50,8 @@ func NewServiceAdapter(startKVServer, makeClerk any) (*ServiceAdapter, error) {
 	}
 
 	l := &ServiceAdapter{
-		RaftAdapter:       RaftAdapter{clientEndType: parameters[0].Elem().Elem(), persisterType: parameters[2].Elem()},
+		clientEndType:     parameters[0].Elem().Elem(),
+		persisterType:     parameters[2].Elem(),
 		startServer:       server,
 		makeClerk:         clerk,
 		hasGroupParameter: groups,

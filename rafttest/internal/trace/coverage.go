@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/castaway-kv/castaway/internal/lists"
 )
 
 // Part is a stage of a Raft lab. Each part includes those before it. A *Part is a flag.Value.
@@ -152,12 +154,11 @@ func (c *Coverage) Remarks(gaps []string) (list []string) {
 }
 
 // FormatPolling returns a warning for each line of a loop that does not wait.
-func FormatPolling(lines []string) (warnings []string) {
-	for _, line := range lines {
-		warnings = append(warnings, "Warning: "+line+" ran thousands of times without waiting, so the test slowed "+
-			"it down. A polling loop keeps a CPU busy, so add a sleep or wait on a sync.Cond.")
-	}
-	return warnings
+func FormatPolling(lines []string) []string {
+	return lists.Map(lines, func(line string) string {
+		return "Warning: " + line + " ran thousands of times without waiting, so the test slowed " +
+			"it down. A polling loop keeps a CPU busy, so add a sleep or wait on a sync.Cond."
+	})
 }
 
 // Format describes a pass of a Raft that was tested up to the given part. complete is false if anything is unchecked,

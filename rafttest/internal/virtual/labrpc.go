@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/castaway-kv/castaway/internal/goruntime"
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/rafttest/internal/failure"
 	"github.com/castaway-kv/castaway/rafttest/internal/locks"
 	"github.com/castaway-kv/castaway/rafttest/internal/message"
@@ -198,9 +199,7 @@ func (t *Test) Events(withVariables bool) (events []*trace.Event) {
 	n := &t.network
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	for _, c := range n.calls {
-		events = append(events, c.resolve())
-	}
+	events = lists.Map(n.calls, call.resolve)
 	if !withVariables {
 		return events
 	}

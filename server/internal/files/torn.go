@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/binary"
 
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/replica/wal"
 )
 
@@ -57,7 +58,7 @@ func (t Tail) WrittenBytes() (size int64) {
 // trimAllocated returns a file without the empty sectors at its end, which a crash leaves in the newest one.
 func trimAllocated(data []byte) []byte {
 	sectors := (len(bytes.TrimRight(data, "\x00")) + sectorSize - 1) / sectorSize
-	return data[:min(len(data), sectors*sectorSize)]
+	return lists.First(data, sectors*sectorSize)
 }
 
 // endsMidRecord reports whether b, the tail of a file, is an incomplete record after tidwall/wal's length prefix.

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/replica/wal"
 )
 
@@ -120,7 +121,7 @@ func (d *Dir) Truncate(c wal.LogEnd) error {
 			}
 		}
 
-		d.loaded = files[:min(len(files), c.Segment+1)]
+		d.loaded = lists.First(files, c.Segment+1)
 		return d.stepOn("sync", d.disk.SyncDir, d.logPath())
 	})
 }

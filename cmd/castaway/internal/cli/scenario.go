@@ -15,6 +15,7 @@ import (
 
 	"github.com/castaway-kv/castaway/examples"
 	"github.com/castaway-kv/castaway/internal/english"
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/internal/syntax"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 )
@@ -79,9 +80,7 @@ func SuggestExamples(err error, arg string, exampleNames []string) error {
 	if word == "" { // as for ".scenario"
 		return err
 	}
-	similar := slices.DeleteFunc(slices.Clone(exampleNames), func(name string) bool {
-		return !strings.Contains(name, word)
-	})
+	similar := lists.Filter(exampleNames, func(name string) bool { return strings.Contains(name, word) })
 
 	nearest := syntax.Nearest(word, exampleNames)
 	isExactMatch := nearest == word
@@ -157,10 +156,7 @@ func (f Selection) Variants(source Source) ([]Variant, error) {
 	if err != nil {
 		return nil, FileError(source.Name, err)
 	}
-	var names []string
-	for _, v := range variants {
-		names = append(names, v.Name)
-	}
+	names := lists.Map(variants, func(v scenario.Variant) string { return v.Name })
 	hasVariants := variants[0].Name != "" // a scenario without any has one that lacks a name
 
 	var all []Variant

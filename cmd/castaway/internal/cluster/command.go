@@ -20,6 +20,7 @@ import (
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/play"
 	"github.com/castaway-kv/castaway/etcdtest/faults"
 	"github.com/castaway-kv/castaway/etcdtest/simserver"
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/internal/seedtest"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
@@ -68,11 +69,7 @@ type faultKinds []faults.Kind
 func (k faultKinds) String() string { return k.join(",") }
 
 func (k faultKinds) join(separator string) string {
-	var names []string
-	for _, kind := range k {
-		names = append(names, string(kind))
-	}
-	return strings.Join(names, separator)
+	return strings.Join(lists.Map(k, func(kind faults.Kind) string { return string(kind) }), separator)
 }
 
 func (faultKinds) Type() string { return "kinds" }

@@ -10,6 +10,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/internal/tail"
 )
 
@@ -100,7 +101,7 @@ func formatOutput(output *tail.Buffer) string {
 func lastLines(text string, n int) string {
 	text = strings.TrimRight(text, "\n")
 	lines := strings.Split(text[max(0, len(text)-200*n):], "\n")
-	end := strings.Join(lines[max(0, len(lines)-n):], "\n")
+	end := strings.Join(lists.Last(lines, n), "\n")
 	if len(end) < len(text) {
 		return "…\n" + strings.ToValidUTF8(end, "\uFFFD")
 	}

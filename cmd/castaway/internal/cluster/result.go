@@ -7,13 +7,13 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"slices"
 	"strings"
 	"time"
 
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
 	"github.com/castaway-kv/castaway/etcdtest/inject"
 	"github.com/castaway-kv/castaway/etcdtest/simserver"
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/internal/seedtest"
 	"github.com/castaway-kv/castaway/internal/syntax"
 	"github.com/castaway-kv/castaway/linearize"
@@ -76,7 +76,7 @@ func (r *result) raise(v seedtest.Verdict, reason string) {
 
 // otherFindings returns the findings except for r.Reason.
 func (r *result) otherFindings() []check.Check {
-	return slices.DeleteFunc(slices.Clone(r.findings), func(c check.Check) bool { return c.Text == r.Reason })
+	return lists.Without(r.findings, func(c check.Check) bool { return c.Text == r.Reason })
 }
 
 // text returns the other findings, one per line, and then the given reason.

@@ -16,6 +16,7 @@ import (
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
 	"github.com/castaway-kv/castaway/fuzz/campaign"
 	"github.com/castaway-kv/castaway/internal/english"
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/internal/markup"
 	"github.com/castaway-kv/castaway/raftsim/check"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
@@ -229,7 +230,7 @@ const maxCurves = 32
 // scaled drawing, so that they keep their size at any width.
 func (r *campaignReport) writeCoverage(w *markup.Writer) {
 	// The axis spans at least 10 runs, which also keeps its logarithm above 0.
-	shards := r.total.Shards[:min(len(r.total.Shards), maxCurves)]
+	shards := lists.First(r.total.Shards, maxCurves)
 	maxRuns := 10
 	for _, s := range shards {
 		maxRuns = max(maxRuns, s.Runs)

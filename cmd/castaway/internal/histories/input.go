@@ -16,6 +16,7 @@ import (
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/terminal"
 	"github.com/castaway-kv/castaway/examples"
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/linearize/history"
 	"github.com/castaway-kv/castaway/linearize/model"
@@ -128,11 +129,10 @@ func exampleFiles() []string {
 }
 
 // ExampleNames returns the names of the example histories, which are those of exampleFiles without the extension.
-func ExampleNames() (names []string) {
-	for _, file := range exampleFiles() {
-		names = append(names, strings.TrimSuffix(path.Base(file), path.Ext(file)))
-	}
-	return names
+func ExampleNames() []string {
+	return lists.Map(exampleFiles(), func(file string) string {
+		return strings.TrimSuffix(path.Base(file), path.Ext(file))
+	})
 }
 
 // timedReader is a reader that fails once no time is left.

@@ -10,6 +10,7 @@ import (
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/terminal"
 	"github.com/castaway-kv/castaway/internal/english"
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/internal/text/escape"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/linearize/report"
@@ -138,10 +139,9 @@ func (c *fileChecker) printText(e *linearize.Explanation) {
 
 // printOperations prints a table of operations, with the numbers by which a reason refers to them.
 func printOperations(out *terminal.Printer, ops []linearize.CoreOperation) {
-	var rows [][]string
-	for _, op := range ops {
-		rows = append(rows, []string{strconv.Itoa(op.Op), op.Client, op.Period(), terminal.Shorten(op.Description)})
-	}
+	rows := lists.Map(ops, func(op linearize.CoreOperation) []string {
+		return []string{strconv.Itoa(op.Op), op.Client, op.Period(), terminal.Shorten(op.Description)}
+	})
 	out.Table([]string{"operation", "client", "time", "request and response"}, rows)
 }
 
@@ -175,7 +175,7 @@ var checkResults = [...]linearize.PropertyResult{
 // flags that affect a verdict.
 func conclude(out *terminal.Printer, verdicts []fileResult, flags *checkFlags, options []string) error {
 	withResult := func(result linearize.Result) []fileResult {
-		return slices.DeleteFunc(slices.Clone(verdicts), func(v fileResult) bool { return v.result != result })
+		return lists.Filter(verdicts, func(v fileResult) bool { return v.result == result })
 	}
 	worst := withResult(linearize.Violation)
 	status := cli.ErrCheckFailed

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/linearize/crosscheck"
@@ -63,9 +64,7 @@ func (f *findings) addGuarantees(h linearize.History, options linearize.Options,
 		e.Guarantees = all
 	} else {
 		all = f.checkWithoutLog(h, options, isPorcupineOnly)
-		e.Guarantees = slices.DeleteFunc(slices.Clone(all), func(p linearize.Property) bool {
-			return p.Result == linearize.NotChecked
-		})
+		e.Guarantees = lists.Without(all, func(p linearize.Property) bool { return p.Result == linearize.NotChecked })
 	}
 
 	for _, p := range all {

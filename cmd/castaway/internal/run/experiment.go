@@ -16,6 +16,7 @@ import (
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/terminal"
 	"github.com/castaway-kv/castaway/fuzz/experiment"
 	"github.com/castaway-kv/castaway/internal/english"
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/internal/seedtest"
 	"github.com/castaway-kv/castaway/internal/syntax"
 )
@@ -129,10 +130,9 @@ func runSeeds(ctx context.Context, all []*series, plan seedtest.Plan, jobs int, 
 	go func() {
 		defer close(finished)
 		suite.Run(jobs, func(seed uint64) {
-			runs := make([]experiment.Run, len(all))
-			for i, v := range all {
-				runs[i] = experiment.Execute(v.Scenario, v.period, seed)
-			}
+			runs := lists.Map(all, func(v *series) experiment.Run {
+				return experiment.Execute(v.Scenario, v.period, seed)
+			})
 			select {
 			case finished <- runs:
 			case <-ctx.Done():

@@ -56,7 +56,7 @@ func newServeOptions() *serveOptions {
 		electionMillis: 1000, validityYears: 1, tokenSeconds: uint32(authn.DefaultTTL.Seconds()),
 		config: embed.Config{
 			Name: "default", ClientURLs: []string{"http://127.0.0.1:2379"},
-			Limits:           server.Limits{Limits: kv.Limits{TxnOps: kv.MaxTxnOps, RequestBytes: kv.MaxRequestBytes}},
+			Limits:           server.Limits{TxnOps: kv.MaxTxnOps, RequestBytes: kv.MaxRequestBytes},
 			Auth:             embed.Auth{Token: "simple", BcryptCost: authn.DefaultBcryptCost},
 			ProgressInterval: 10 * time.Minute,
 			KeepAliveMinTime: 5 * time.Second, KeepAliveInterval: 2 * time.Hour, KeepAliveTimeout: 20 * time.Second,

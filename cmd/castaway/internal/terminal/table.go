@@ -6,6 +6,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/internal/text/escape"
 )
 
@@ -18,7 +19,7 @@ const (
 // Table prints rows with their columns aligned left, below a header unless that is nil. Only the last column is
 // wrapped, so that is the place for sentences.
 func (p *Printer) Table(header []string, rows [][]string) {
-	header, rows = escapeRow(header), escapeRows(rows)
+	header, rows = escapeRow(header), lists.Map(rows, escapeRow)
 	widths := columnWidths(header, rows)
 	printRow := func(row []string, style Style) {
 		last := len(row) - 1
@@ -42,7 +43,7 @@ func (p *Printer) Table(header []string, rows [][]string) {
 
 // Numbers prints a table whose first column has names, and whose other columns are aligned right.
 func (p *Printer) Numbers(header []string, rows [][]string) {
-	header, rows = escapeRow(header), escapeRows(rows)
+	header, rows = escapeRow(header), lists.Map(rows, escapeRow)
 	widths := columnWidths(header, rows)
 	formatRow := func(row []string) string {
 		line := fmt.Sprintf("%-*s", widths[0], row[0])
@@ -59,19 +60,7 @@ func (p *Printer) Numbers(header []string, rows [][]string) {
 }
 
 // escapeRow keeps each cell on one line, so that a value can't pass for another row.
-func escapeRow(row []string) (escaped []string) {
-	for _, cell := range row {
-		escaped = append(escaped, escape.Line(cell))
-	}
-	return escaped
-}
-
-func escapeRows(rows [][]string) (escaped [][]string) {
-	for _, row := range rows {
-		escaped = append(escaped, escapeRow(row))
-	}
-	return escaped
-}
+func escapeRow(row []string) []string { return lists.Map(row, escape.Line) }
 
 // columnWidths returns the number of characters of the longest cell in each column.
 func columnWidths(header []string, rows [][]string) map[int]int {

@@ -11,6 +11,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/server/internal/files"
 )
 
@@ -40,12 +41,9 @@ func describe(info fs.FileInfo, err error) (files.Info, error) {
 	return files.Info{Size: info.Size(), Mode: info.Mode(), ID: fileID(info)}, nil
 }
 
-func (Disk) List(path string) (names []string, err error) {
+func (Disk) List(path string) ([]string, error) {
 	entries, err := os.ReadDir(path)
-	for _, e := range entries {
-		names = append(names, e.Name())
-	}
-	return names, err
+	return lists.Map(entries, os.DirEntry.Name), err
 }
 
 func (Disk) ReadFile(path string, buffer []byte) ([]byte, error) {

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/raftsim/link"
 	"github.com/castaway-kv/castaway/teach/logtable"
 	"github.com/castaway-kv/castaway/teach/logtable/enact"
@@ -159,9 +160,4 @@ func newRun(performed *enact.Run, logs []logtable.Log, steps []logtable.Step) *R
 	return r
 }
 
-func termsOf(logs []logtable.Log) (terms [][]int) {
-	for _, l := range logs {
-		terms = append(terms, l.Terms())
-	}
-	return terms
-}
+func termsOf(logs []logtable.Log) [][]int { return lists.Map(logs, logtable.Log.Terms) }

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/watch"
 	"github.com/castaway-kv/castaway/report/figure"
@@ -48,7 +49,7 @@ func (b *Board) readKeys(ctx context.Context, e extent) (keysFigure, error) {
 			key := event.KV.Key
 			changes[key] = append(changes[key], clipValue(event))
 			recent = slices.DeleteFunc(recent, func(k string) bool { return k == key })
-			recent = slices.Insert(recent[:min(len(recent), maxRows-1)], 0, key)
+			recent = slices.Insert(lists.First(recent, maxRows-1), 0, key)
 		})
 		if err != nil {
 			return keysFigure{}, err

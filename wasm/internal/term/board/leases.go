@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/report/figure"
 	"github.com/castaway-kv/castaway/wasm/internal/term/ctl"
@@ -41,7 +42,7 @@ func (b *Board) readLeases(ctx context.Context, others []kv.LeaseID) (leasesFigu
 	}
 
 	// In the order of expiry, rows would swap places at each keep-alive.
-	next := slices.Sorted(slices.Values(all.Leases[:min(len(all.Leases), maxLeases)]))
+	next := slices.Sorted(slices.Values(lists.First(all.Leases, maxLeases)))
 	f := leasesFigure{more: len(all.Leases) - len(next), gauges: map[kv.LeaseID]*figure.Lease{}, revision: all.Revision}
 	for i, id := range slices.Concat(next, others) {
 		if f.gauges[id] != nil {

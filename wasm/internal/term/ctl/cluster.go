@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raftsim/reconfig"
 	"github.com/castaway-kv/castaway/wasm/internal/term/shell"
@@ -71,7 +72,7 @@ var memberAddress = regexp.MustCompile(`^(?:https?://)?(?:[sS](\d\d?)(?::\d+)?|.
 func (c *call) namedEndpoints() (members []uint64) {
 	const maxEndpoints = 16
 	addresses := strings.FieldsFunc(c.global("endpoints"), func(r rune) bool { return r == ',' || r == ' ' })
-	for i, address := range addresses[:min(len(addresses), maxEndpoints)] {
+	for i, address := range lists.First(addresses, maxEndpoints) {
 		id := uint64(i + 1)
 		if match := memberAddress.FindStringSubmatch(address); match != nil {
 			id, _ = strconv.ParseUint(match[1]+match[2], 10, 64) // one of the two groups is empty

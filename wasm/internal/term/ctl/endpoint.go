@@ -8,6 +8,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/wasm/internal/term/shell"
 )
@@ -230,7 +231,7 @@ func (c *call) runStatus(ctx context.Context) (exit error) {
 }
 
 func (l *listing) addStatus(endpoint string, node Status) {
-	problems := jsonList(node.Alarms, formatAlarm)
+	problems := lists.Map(node.Alarms, formatAlarm)
 	if node.Leader == 0 {
 		problems = append(problems, kv.ErrNoLeader.Error())
 	}

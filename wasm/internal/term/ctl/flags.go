@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/internal/syntax"
 	"github.com/castaway-kv/castaway/wasm/internal/term/shell"
 )
@@ -84,9 +85,7 @@ func findCommand(cmd *command, words []string) (*command, []string, error) {
 		return cmd, words, nil
 	}
 
-	matches := slices.DeleteFunc(slices.Clone(cmd.children), func(c *command) bool {
-		return !strings.HasPrefix(c.name, words[i])
-	})
+	matches := lists.Filter(cmd.children, func(c *command) bool { return strings.HasPrefix(c.name, words[i]) })
 	switch {
 	case len(matches) == 1:
 		return findCommand(matches[0], slices.Delete(slices.Clone(words), i, i+1))
@@ -228,10 +227,7 @@ func (l *commandLine) refuseFlag(word string, err error) *exitError {
 		Suggestion: "etcdctl options",
 	}
 
-	var names []string
-	for _, valid := range l.command.allFlags() {
-		names = append(names, "--"+valid.name)
-	}
+	names := lists.Map(l.command.allFlags(), func(valid flag) string { return "--" + valid.name })
 	// A flag of one letter is too short for a guess.
 	if len(f.refused) > 2 {
 		f.nearest = syntax.Nearest(f.refused, names)

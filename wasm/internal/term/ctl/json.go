@@ -6,6 +6,7 @@ import (
 	"reflect"
 	"strings"
 
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/watch"
 	"github.com/castaway-kv/castaway/raftsim/etcdctl"
@@ -32,7 +33,7 @@ func (o object) unlessZero(name string, value any) object {
 
 func (o object) MarshalJSON() ([]byte, error) {
 	// Package json removes the line breaks that marshal adds.
-	members := jsonList(o, func(m member) string { return fmt.Sprintf("%q:%s", m.name, marshal(m.value)) })
+	members := lists.Map(o, func(m member) string { return fmt.Sprintf("%q:%s", m.name, marshal(m.value)) })
 	return []byte("{" + strings.Join(members, ",") + "}"), nil
 }
 
@@ -43,14 +44,6 @@ func marshal(value any) string {
 		panic(fmt.Sprintf("ctl: encoding a response: %v", err))
 	}
 	return string(text) + "\n"
-}
-
-// jsonList converts each item. The result is nil, and so null, if there are none.
-func jsonList[T, J any](items []T, convert func(T) J) (list []J) {
-	for _, item := range items {
-		list = append(list, convert(item))
-	}
-	return list
 }
 
 func jsonHeader(node Status, revision kv.Revision) object {
@@ -69,7 +62,7 @@ func jsonResponse(node Status, response any) any {
 	if r, ok := response.(watch.Response); ok {
 		return object{
 			{"Header", jsonHeader(node, r.Revision)},
-			{"Events", jsonList(r.Events, jsonEvent)},
+			{"Events", lists.Map(r.Events, jsonEvent)},
 			{"CompactRevision", r.CompactRevision},
 			{"Canceled", r.Canceled},
 			{"Created", false},
@@ -80,7 +73,7 @@ func jsonResponse(node Status, response any) any {
 	header := jsonHeader(node, response.(kv.Response).At())
 	switch r := response.(kv.Response).(type) {
 	case kv.AlarmResponse:
-		alarms := jsonList(r.Alarms, func(a kv.MemberAlarm) object {
+		alarms := lists.Map(r.Alarms, func(a kv.MemberAlarm) object {
 			return object{}.unlessZero("memberID", a.Member).unlessZero("alarm", a.Alarm)
 		})
 		return object{}.unlessZero("header", header).unlessZero("alarms", alarms)
@@ -90,9 +83,9 @@ func jsonResponse(node Status, response any) any {
 		return header.with("ID", r.ID).with("TTL", r.TTL)
 	case kv.LeaseTimeToLiveResponse:
 		return header.with("id", r.ID).with("ttl", r.TTL).with("granted-ttl", r.Granted).
-			with("keys", jsonList(r.Keys, func(key string) []byte { return []byte(key) }))
+			with("keys", lists.Map(r.Keys, func(key string) []byte { return []byte(key) }))
 	case kv.LeaseListResponse:
-		leases := jsonList(r.Leases, func(id kv.LeaseID) object { return object{{"id", id}} })
+		leases := lists.Map(r.Leases, func(id kv.LeaseID) object { return object{{"id", id}} })
 		// An empty list must be printed as [], not as null.
 		return header.with("leases", append([]object{}, leases...))
 	default:

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/castaway-kv/castaway/internal/english"
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/internal/syntax"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raftsim/etcdctl"
@@ -90,7 +91,7 @@ func (c *call) parseOperation(ctx context.Context, l *commandLine) (kv.Request, 
 	if len(args) > 2 {
 		c.hint("etcdctl ignores the words after %s; put quotes around text that contains spaces", syntax.Quote(args[1]))
 	}
-	parsed, err := l.parse(args[:min(len(args), 2)]...)
+	parsed, err := l.parse(lists.First(args, 2)...)
 	if err != nil {
 		return nil, rephrase(err)
 	}

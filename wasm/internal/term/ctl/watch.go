@@ -12,6 +12,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/watch"
 	"github.com/castaway-kv/castaway/raftsim/action"
@@ -292,7 +293,7 @@ func (g *watchGroup) add(ctx context.Context, words []string) error {
 				delivered.Store(int64(max(w.Start-1, 1))) // revision 1 has no events
 			}
 
-			r.Events = slices.DeleteFunc(slices.Clone(r.Events), func(e kv.Event) bool { return !w.Contains(e.KV.Key) })
+			r.Events = lists.Filter(r.Events, func(e kv.Event) bool { return w.Contains(e.KV.Key) })
 			g.printing.Lock()
 			defer g.printing.Unlock()
 			return g.printEvents(ctx, w, r) == nil

@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"mvdan.cc/sh/v3/syntax"
+
+	"github.com/castaway-kv/castaway/internal/lists"
 )
 
 // builtins are all programs except etcdctl. init fills it, because some of them run others.
@@ -388,7 +390,7 @@ func jobs(_ context.Context, p *Process) int {
 
 // kill interrupts jobs, and waits until they have ended, so that the next command finds their locks released.
 func kill(ctx context.Context, p *Process) int {
-	args := slices.DeleteFunc(slices.Clone(p.Args), func(arg string) bool { return arg == "-INT" || arg == "-TERM" })
+	args := lists.Without(p.Args, func(arg string) bool { return arg == "-INT" || arg == "-TERM" })
 	if len(args) == 0 || strings.HasPrefix(args[0], "-") {
 		return p.usage("kill %JOB or kill $!, which act like Ctrl-C")
 	}

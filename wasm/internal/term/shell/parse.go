@@ -9,6 +9,8 @@ import (
 	"strings"
 
 	"mvdan.cc/sh/v3/syntax"
+
+	"github.com/castaway-kv/castaway/internal/lists"
 )
 
 // maxDepth bounds the depth of a syntax tree, and so the recursion when it is run.
@@ -96,5 +98,5 @@ func (r shallowReader) Read(p []byte) (int, error) {
 	if runtime.Callers(maxFrames, pc[:]) > 0 {
 		return 0, errTooDeep
 	}
-	return r.Reader.Read(p[:min(len(p), chunkBytes)])
+	return r.Reader.Read(lists.First(p, chunkBytes))
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
+	"github.com/castaway-kv/castaway/internal/lists"
 )
 
 func (c *Class) addDirectory(dir string) error {
@@ -18,7 +19,7 @@ func (c *Class) addDirectory(dir string) error {
 	if len(paths) == 0 {
 		return fmt.Errorf("%s: the directory contains no submissions", dir)
 	}
-	folders := slices.DeleteFunc(slices.Clone(paths), func(path string) bool { return !isFolder(path) })
+	folders := lists.Filter(paths, isFolder)
 	if len(folders) == 1 && c.options.Folders == "sections" {
 		c.wrapper = folders[0]
 	}
