@@ -61,7 +61,7 @@ func (c *call) suggestCorrection(f *exitError) shell.Note {
 		command = corrected
 		note = cmp.Or(note, reason)
 
-		_, err := parseCommandLine(root, strings.Fields(command)[1:])
+		_, err := parseCommandLine(root, strings.Fields(strings.ReplaceAll(command, "'", ""))[1:])
 		if f, ok = errors.AsType[*exitError](err); !ok {
 			return c.offerLine(cmp.Or(note, "did you mean this?"), command)
 		}

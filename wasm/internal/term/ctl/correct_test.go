@@ -46,8 +46,8 @@ func TestSuggestionsRun(t *testing.T) {
 		{"etcdctl ls / --recursive", `unknown command "ls"`, "", "/a\n\n/b\n"},
 		{"etcdctl ls", `unknown command "ls"`, "", "/a\n\n/b\n"},
 		{"etcdctl rm /a", `unknown command "rm"`, "get / --prefix", "1\n/b\n3\n"},
-		{"etcdctl del /a –prefix", "has a long dash", "get /b", "1\n/b\n3\n"},
-		{"etcdctl get /a —rev=2 –w json", "has a long dash", "", `"mod_revision":2`},
+		{"etcdctl del /a –prefix", "castaway: –prefix has a long dash", "get /b", "1\n/b\n3\n"},
+		{"etcdctl get /a —rev=2 –w json", "castaway: —rev=2 has a long dash", "", `"mod_revision":2`},
 		// Without the flag, this command would do harm.
 		{"etcdctl del /a --dry-run", "unknown flag: --dry-run", "get /a", "/a\n2\n"},
 		{"etcdctl get /a --limit=all", `invalid argument "all"`, "", "--write-out"},

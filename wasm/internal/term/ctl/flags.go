@@ -211,9 +211,10 @@ func (cmd *command) isTypesetFlag(word string) bool {
 func refuseTypesetFlag(word string) *exitError {
 	f := fail(exitBadArguments, "%w: %s has a long dash, so it isn't a flag; to use it as text, put -- before it",
 		ErrUnlikeEtcd, word)
-	f.refused, _, _ = strings.Cut(word, "=")
-	name := strings.TrimLeft(f.refused, typesetDashes+"-")
-	f.nearest = strings.Repeat("-", min(len(name), 2)) + name
+	rest := strings.TrimLeft(word, typesetDashes+"-")
+	name, _, _ := strings.Cut(rest, "=")
+	f.refused = syntax.ShellJoin([]string{word})
+	f.nearest = syntax.ShellJoin([]string{strings.Repeat("-", min(len(name), 2)) + rest})
 	return f
 }
 
