@@ -318,7 +318,7 @@ func (w *World) isAwaiting(client int, a attempt) bool {
 // sendReply sends member's reply r to the client, the simulated operator or the probe that r.Ticket identifies.
 func (w *World) sendReply(member raft.ID, r replica.Reply) {
 	if r.Ticket >= probeTicket {
-		w.settle.handleProbeReply(w, w.host(member), r)
+		w.settle.handleProbeReply(w.host(member), r)
 		return
 	}
 	if r.Ticket >= operatorTicket {

@@ -104,7 +104,7 @@ func sendProbe(w *World, h *host, request kv.Request) {
 }
 
 // handleProbeReply records the reply r of member h to a probe.
-func (s *settleCheck) handleProbeReply(w *World, h *host, r replica.Reply) {
+func (s *settleCheck) handleProbeReply(h *host, r replica.Reply) {
 	l := &s.leadership
 	p := &h.probe
 	if l.leader == 0 || (r.Ticket&^probeTicket)>>1 <= p.earlierProbes {

@@ -58,7 +58,7 @@ func (x *machineReplay) checkWriteCost(r kv.Request) {
 		n := 0
 		if span.End != "" {
 			want.Ranges++
-			n = len(lists.Filter(keys, func(key string) bool { return span.Contains(key) }))
+			n = len(lists.Filter(keys, span.Contains))
 		}
 		want.Keys += int64(max(n, 1) * weight)
 	}

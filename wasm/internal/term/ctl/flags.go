@@ -200,10 +200,10 @@ func (l *commandLine) add(f flag, text string) (err error) {
 const typesetDashes = "–—−"
 
 // isTypesetFlag reports whether word is one of the command's flags, but for its dash.
-func (cmd *command) isTypesetFlag(word string) bool {
+func (c *command) isTypesetFlag(word string) bool {
 	name, _, _ := strings.Cut(strings.TrimLeft(word, typesetDashes+"-"), "=")
 	isNamed := func(f flag) bool { return f.name == name || f.short == name }
-	return strings.TrimLeft(word, typesetDashes) != word && name != "" && slices.ContainsFunc(cmd.allFlags(), isNamed)
+	return strings.TrimLeft(word, typesetDashes) != word && name != "" && slices.ContainsFunc(c.allFlags(), isNamed)
 }
 
 // refuseTypesetFlag returns the error for such a word. etcdctl would take it for an argument, and so "del a –prefix"

@@ -148,7 +148,7 @@ export function layOutStage(
     isNarrow || cards.length === 0 ? 8 : card.width + 16,
     cluster.sides ? 0 : (width - 1.9 * (height - top)) / 2,
   );
-  const room = { left: margin, right: width - margin, top, bottom: height - (cluster.sides ? 22 : 4) };
+  const room = { left: margin, right: width - margin, top, bottom: height - (cluster.sides ? 22 : 10) };
   const groups = cluster.sides?.map((side) => side.members) ?? [cluster.members.map((m) => m.id)];
   const sides = divide(room, groups);
 
