@@ -92,12 +92,16 @@ describe("one tab", () => {
   test.runIf(!isFirefox)("open blames the network if that is down, and works once it is back", async () => {
     const page = await tab();
     await page.setCacheEnabled(false);
-    await page.setOfflineMode(true);
+    // Puppeteer's setOfflineMode needs a newer Chromium than Debian's.
+    const session = await page.createCDPSession();
+    await session.send("Network.enable");
+    const line = { latency: 0, downloadThroughput: -1, uploadThroughput: -1 };
+    await session.send("Network.emulateNetworkConditions", { ...line, offline: true });
     for (const name of ["offline", null]) {
       const error = await page.evaluate((name) => errorOf(castaway.open(name ?? undefined)), name);
       expect(error).toMatch(/^UnavailableError: .*the network is down/);
     }
-    await page.setOfflineMode(false);
+    await session.send("Network.emulateNetworkConditions", { ...line, offline: false });
     expect(await page.evaluate(() => errorOf(castaway.open("offline")))).toBe("no error");
   });
 
