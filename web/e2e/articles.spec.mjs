@@ -12,7 +12,7 @@ const caption = (page) => page.locator(".demo-caption");
 async function open(page, url) {
   await page.addInitScript(() => addEventListener("rendered", () => (globalThis.isRendered = true)));
   await page.goto(url);
-  await page.waitForFunction(() => globalThis.isRendered);
+  await expect.poll(() => page.evaluate(() => globalThis.isRendered)).toBe(true);
 }
 
 test.describe("without JavaScript", () => {
