@@ -359,6 +359,19 @@ test.describe("the lab", () => {
     await expect(next.page.getByText("Saved variants (1)"), "the canceled edits are gone").toBeVisible();
   });
 
+  test("Cancel keeps the variants that only another tab has shown", async ({ p, page, context }) => {
+    const second = await openLab(context);
+    await p.open();
+    for (const tab of [p, second]) {
+      await tab.show("Many runs");
+      await button(tab.page, "Edit variants").click();
+    }
+    await second.editor().fill("castaway 1\n# precious\n");
+    await expect(page.getByText("Saved variants (1)")).toBeVisible();
+    await button(page, "Cancel").click();
+    expect(Object.values(await stored(page)).join()).toContain("precious");
+  });
+
   test("Back from the front page returns to a changed question", async ({ p, page }) => {
     await p.open("lab.html#q=failover");
     await p.rest();

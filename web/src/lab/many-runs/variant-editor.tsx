@@ -66,7 +66,9 @@ export function VariantEditor({ experiment, onDone }: { experiment: Experiment; 
   const cancel = () => {
     const edits = findVariants(experiment.text);
     saveVariants(experiment.text, experiment.text);
-    if (edits && parseVariants(edits)?.text !== experiment.text) variantShelf.discard(edits.text);
+    // Another tab may have saved edits that this editor has never shown.
+    const isShown = parseVariants(edits)?.text === text;
+    if (edits && isShown && text !== experiment.text) variantShelf.discard(edits.text);
     onDone();
   };
   const open = (version: Version) => {
