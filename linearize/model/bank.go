@@ -29,8 +29,12 @@ type bankInput struct {
 	isTotal bool
 }
 
-// bank holds the initial balances, as far as the user has given them.
-type bank struct{ initial Initial }
+// bank holds the rules of a bank.
+type bank struct {
+	// initial has the initial balances, as far as the user has given them.
+	initial     Initial
+	mayOverdraw bool
+}
 
 // knowsAnyBalance reports whether any initial balance was given.
 func (b bank) knowsAnyBalance() bool {
@@ -43,14 +47,28 @@ func (b bank) isKnown(account string) bool {
 	return !start.observed && (start.given || (len(b.initial.keys) > 0 && !b.initial.anyObserved()))
 }
 
-// step moves an amount between two accounts, or reads all balances atomically. Overdrafts are allowed.
+// balance returns the balance of account in state s, or 0 if that isn't known yet.
+func (b bank) balance(s bankState, account string) int64 {
+	switch {
+	case s.known:
+		return s.balances.number(account)
+	case b.isKnown(account):
+		start, _ := b.initial.forKey(account).value.(int64)
+		return start + s.balances.number(account)
+	}
+	return 0
+}
+
+// step moves an amount between two accounts, or reads all balances atomically.
 func (b bank) step(s bankState, in bankInput, out *sortedMap) (bankState, bool) {
 	switch {
 	case in.transfer:
 		s.balances = s.balances.transfer(in.from, in.to, in.amount)
-		return s, true
+		return s, b.mayOverdraw || min(b.balance(s, in.from), b.balance(s, in.to)) >= 0
 	case out == nil:
 		return s, true
+	case !b.mayOverdraw && slices.ContainsFunc(*out, func(account mapEntry) bool { return account.value.(int64) < 0 }):
+		return s, false
 	case s.known:
 		return s, s.balances.sameBalances(*out)
 	}
@@ -60,14 +78,12 @@ func (b bank) step(s bankState, in bankInput, out *sortedMap) (bankState, bool) 
 // allowsFirstRead reports whether the first read can show balances in state s. An account that it omits is empty.
 func (b bank) allowsFirstRead(s bankState, balances sortedMap) bool {
 	fits := func(account string) bool {
-		change := s.balances.number(account)
 		balance, isListed := balances.get(account).(int64)
 		if b.isKnown(account) {
-			start, _ := b.initial.forKey(account).value.(int64)
-			return balance == start+change
+			return balance == b.balance(s, account)
 		}
 		// Any balance is possible, but an omitted account that has gained money would have begun overdrawn.
-		return isListed || change <= 0 || s.mayStartOverdrawn
+		return isListed || s.balances.number(account) <= 0 || s.mayStartOverdrawn
 	}
 
 	if slices.ContainsFunc(balances, func(account mapEntry) bool { return !fits(account.key) }) {
@@ -135,10 +151,10 @@ func (m stateMap) sameBalances(shown sortedMap) bool {
 	return true
 }
 
-// bankAdapter returns a model of bank transfers, and a parser for its operations in history files. The first read
-// reveals the initial balances that weren't given.
-func bankAdapter(_ []history.Entry, initial Initial) *adapter[bankState, bankInput, sortedMap] {
-	b := bank{initial}
+// adapter returns a model of bank transfers, and a parser for its operations in history files. The first read reveals
+// the initial balances that weren't given.
+func (b bank) adapter(_ []history.Entry, initial Initial) *adapter[bankState, bankInput, sortedMap] {
+	b.initial = initial
 	a := &adapter[bankState, bankInput, sortedMap]{
 		model: bankModel, explainPass: b.explainPass, explainUnconstrained: b.explainUnconstrained,
 		projections: func([]linearize.Event[bankInput, sortedMap]) []projection[bankInput, sortedMap] {

@@ -1,7 +1,6 @@
 package model
 
 import (
-	"fmt"
 	"math"
 	"slices"
 
@@ -51,9 +50,9 @@ func (b bank) explainUnconstrained(ops []bankEvent) string {
 	return "no transfer lies between two reads, and the initial balances are unknown" + remedy
 }
 
-// explainPass states what it takes for order to be a correct history: initial balances, and perhaps an overdraft.
-// order is nil if the checker doesn't provide one.
-func (b bank) explainPass(ops []bankEvent, order []int, describe func(int) string) (list linearize.Assumptions) {
+// explainPass states which initial balances make order a correct history. order is nil if the checker doesn't provide
+// one.
+func (b bank) explainPass(ops []bankEvent, order []int) (list linearize.Assumptions) {
 	first := slices.IndexFunc(order, func(i int) bool { return !ops[i].Input.transfer })
 	if first < 0 {
 		return nil
@@ -71,41 +70,5 @@ func (b bank) explainPass(ops []bankEvent, order []int, describe func(int) strin
 		}
 		list.Add("initial-balances", 0, text+"; to check them, use --initial")
 	}
-
-	if overdraft := findOverdraft(ops, order, balances, describe); overdraft != "" {
-		list.Add("overdraft", 0, "overdrafts are allowed, and "+overdraft)
-	}
 	return list
-}
-
-// findOverdraft describes the first negative balance when order is applied to the initial balances, or returns "".
-func findOverdraft(ops []bankEvent, order []int, balances sortedMap, describe func(int) string) string {
-	isSeen := slices.ContainsFunc(order, func(i int) bool {
-		return slices.ContainsFunc(ops[i].Output, func(account mapEntry) bool { return account.value.(int64) < 0 })
-	})
-
-	// Update a copy in place, since a history can have many transfers.
-	current := map[string]int64{}
-	for _, account := range balances {
-		current[account.key] = account.value.(int64)
-		if current[account.key] < 0 {
-			return fmt.Sprintf("%s starts at %d", account.key, account.value)
-		}
-	}
-	for _, i := range order {
-		in := ops[i].Input
-		current[in.from] -= in.amount
-		current[in.to] += in.amount
-		for _, account := range [...]string{in.from, in.to} {
-			if current[account] >= 0 {
-				continue
-			}
-			text := fmt.Sprintf("the first is %s, which leaves %s at %d", describe(i), account, current[account])
-			if !isSeen {
-				text += " in the order that was found, although no read shows it"
-			}
-			return text
-		}
-	}
-	return ""
 }

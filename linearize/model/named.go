@@ -10,7 +10,6 @@ import (
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/linearize/crosscheck"
 	"github.com/castaway-kv/castaway/linearize/history"
-	"github.com/castaway-kv/castaway/linearize/internal/format"
 	"github.com/castaway-kv/castaway/linearize/internal/place"
 	"github.com/castaway-kv/castaway/linearize/internal/ties"
 )
@@ -50,7 +49,7 @@ type Prepared interface {
 	// was verified by checking the changed history.
 	Hints(linearize.Verdict, linearize.Options) []string
 	// Assumptions lists the choices that the model has made in interpreting the history and in reaching the verdict.
-	Assumptions(linearize.Verdict, linearize.Options) linearize.Assumptions
+	Assumptions(linearize.Verdict) linearize.Assumptions
 	// Unconstrained detects a history that would be linearizable even if the system were broken, which shouldn't count
 	// as a pass. It returns the reason, or "" for any other history.
 	Unconstrained() string
@@ -76,7 +75,7 @@ var All = []Named{
 	{"lock", lockFunctions, prepareWith(lockAdapter(1))},
 	{"reentrant-lock", lockFunctions, prepareWith(lockAdapter(1 << 30))},
 	{"semaphore", []string{"acquire", "release"}, prepareWith(semaphoreAdapter)},
-	{"bank", []string{"transfer", "read"}, prepareWith(bankAdapter)},
+	{"bank", []string{"transfer", "read"}, prepareWith(bank{mayOverdraw: true}.adapter)},
 }
 
 // lockFunctions lists the operation names that the lock models accept.
@@ -136,8 +135,8 @@ type adapter[S, I, O any] struct {
 	formatMismatch func(i int, op *linearize.Event[I, O]) string
 	// assumptions collects the choices that parse has made.
 	assumptions linearize.Assumptions
-	// explainPass, if not nil, returns what a valid order of ops takes for granted. describe formats an operation.
-	explainPass func(ops []linearize.Event[I, O], order []int, describe func(int) string) linearize.Assumptions
+	// explainPass, if not nil, returns what a valid order of ops takes for granted.
+	explainPass func(ops []linearize.Event[I, O], order []int) linearize.Assumptions
 	// explainUnconstrained, if not nil, implements Prepared.Unconstrained.
 	explainUnconstrained func([]linearize.Event[I, O]) string
 }
@@ -291,7 +290,7 @@ func (p *prepared[S, I, O]) check(opts linearize.Options, needsReason bool) line
 }
 
 // Assumptions implements Prepared.
-func (p *prepared[S, I, O]) Assumptions(v linearize.Verdict, opts linearize.Options) linearize.Assumptions {
+func (p *prepared[S, I, O]) Assumptions(v linearize.Verdict) linearize.Assumptions {
 	list := slices.Clone(p.assumptions)
 	hasKey := func(e history.Entry) bool { return e.Key != "" }
 	lacksKey := func(e history.Entry) bool { return e.Key == "" && e.F != "txn" }
@@ -300,9 +299,7 @@ func (p *prepared[S, I, O]) Assumptions(v linearize.Verdict, opts linearize.Opti
 	}
 
 	if p.explainPass != nil && v.Result == linearize.Linearizable {
-		list = append(list, p.explainPass(p.ops, v.Order, func(i int) string {
-			return format.Operation(i, format.Client(p.ops[i].Client, opts.ClientName), p.Describe(i))
-		})...)
+		list = append(list, p.explainPass(p.ops, v.Order)...)
 	}
 	return list
 }

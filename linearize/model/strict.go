@@ -17,9 +17,15 @@ type changedSet bool
 var neverRan = regexp.MustCompile(`(?i)connect|timed?.?out|unavailable|leader`)
 
 // ReadStrictly interprets the responses that might say more than whether an operation took effect: a boolean from a
-// set's add or remove, and a dequeue or pop that failed. It returns a copy of entries in which they do, and a clause
-// that states what they then mean. If there are no such responses, it returns entries and "".
-func (n Named) ReadStrictly(entries []history.Entry) (strict []history.Entry, meaning string) {
+// set's add or remove, a dequeue or pop that failed, and a transfer that a bank has accepted. It returns a model and a
+// copy of entries in which they do, and a clause that states what they then mean. If there are no such responses, it
+// returns n, entries, and "".
+func (n Named) ReadStrictly(entries []history.Entry) (_ Named, strict []history.Entry, meaning string) {
+	if n.Name == "bank" {
+		n.prepare = prepareWith(bank{}.adapter)
+		return n, entries, "no account may be overdrawn"
+	}
+
 	strict = entries
 	for i := range entries {
 		e := entries[i]
@@ -42,5 +48,5 @@ func (n Named) ReadStrictly(entries []history.Entry) (strict []history.Entry, me
 		}
 		strict[i] = e
 	}
-	return strict, meaning
+	return n, strict, meaning
 }

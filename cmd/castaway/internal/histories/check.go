@@ -90,8 +90,8 @@ The search: timeout steps checker`),
 	f.StringVar(&flags.order, "order", "",
 		"`source` of the order of events: times or lines (default: times, which must agree with the lines)")
 	f.StringVar(&flags.results, "results", "",
-		"`reading` of true from a set's add or remove, and of a failed dequeue or pop: strict if they describe "+
-			"the contents, or loose (default: both must pass)")
+		"`reading` of true from a set's add or remove, a failed dequeue or pop, and a bank's transfer: strict if "+
+			"they describe the contents (so a bank has no overdrafts), or loose (default: both must pass)")
 	f.DurationVar(&flags.timeout, "timeout", 0, "give up after this `time`, such as 30s (default: no limit)")
 	f.Int64Var(&flags.steps, "steps", 0,
 		"give up a search after this `number` of steps; unlike --timeout, this gives the same verdict on every machine")

@@ -123,9 +123,9 @@ func (c *fileChecker) checkModel(f *findings) error {
 	if !ok {
 		return fmt.Errorf("unknown model %q: use --model with one of %s", f.model, strings.Join(modelNames(), ", "))
 	}
-	strict, meaning := m.ReadStrictly(f.file.Entries)
+	strictModel, strict, meaning := m.ReadStrictly(f.file.Entries)
 	if c.flags.results == strictResults {
-		f.file.Entries = strict
+		m, f.file.Entries = strictModel, strict
 	}
 	modelOptions := model.Options{Initial: c.initial, Guessed: f.guessReason != ""}
 	p, err := m.Prepare(f.file.Entries, modelOptions)
@@ -150,12 +150,12 @@ func (c *fileChecker) checkModel(f *findings) error {
 	}
 
 	f.explanation.Hints = append(f.explanation.Hints, p.Hints(f.verdict, options)...)
-	f.explanation.Assumptions = p.Assumptions(f.verdict, options)
+	f.explanation.Assumptions = p.Assumptions(f.verdict)
 	f.doubt = p.Unconstrained()
 
 	// The strict reading only adds conditions, so a violation doesn't depend on it.
 	if meaning != "" && c.flags.results == "" && f.verdict.Result == linearize.Linearizable {
-		if p, err = m.Prepare(strict, modelOptions); err != nil {
+		if p, err = strictModel.Prepare(strict, modelOptions); err != nil {
 			return err
 		}
 		if result := p.Check(options).Result; result != linearize.Linearizable {
