@@ -5,8 +5,10 @@ package main
 import (
 	"fmt"
 	"os"
+	"path/filepath"
 	"runtime"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -21,7 +23,7 @@ import (
 )
 
 func main() {
-	if serve.RunsAsEtcd() {
+	if strings.TrimSuffix(filepath.Base(os.Args[0]), ".exe") == "etcd" { // a link that stands in for etcd
 		os.Args = slices.Insert(os.Args, 1, "serve")
 	}
 	cli.Main(newRootCommand())

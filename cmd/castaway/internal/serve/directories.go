@@ -7,13 +7,9 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"strings"
 
 	"github.com/castaway-kv/castaway/internal/syntax"
 )
-
-// RunsAsEtcd reports whether the program was started under etcd's name, and so stands in for it.
-func RunsAsEtcd() bool { return strings.TrimSuffix(filepath.Base(os.Args[0]), ".exe") == "etcd" }
 
 // etcdDir returns the data directory that etcd would use with the given assignments.
 func etcdDir(assignments []assignment) string {
@@ -39,8 +35,8 @@ func hasEtcdData(dir string) bool {
 	return errDir == nil && (err == nil || errors.Is(err, fs.ErrPermission))
 }
 
-// checkDirectories makes sure that the server does not overlook data in etcdDir, which etcd would use. In etcd's
-// place, it must not start empty, and so without authentication. embed rejects etcd's data in --data-dir itself.
+// checkDirectories makes sure that the server does not overlook data in etcdDir, which etcd would use. It must
+// not start empty there, and so without authentication. embed rejects etcd's data in --data-dir itself.
 func (o *serveOptions) checkDirectories(etcdDir string) (warnings []string, err error) {
 	dir := o.config.Dir
 	if dir == "" {
@@ -59,7 +55,7 @@ func (o *serveOptions) checkDirectories(etcdDir string) (warnings []string, err 
 		warnings = []string{"--wal-dir has no effect: the log is always in " + filepath.Join(dir, "log")}
 	}
 
-	wouldStartEmpty := o.asEtcd && !hasData(dir)
+	wouldStartEmpty := !hasData(dir)
 	switch {
 	case isSameFile(etcdDir, dir), !hasEtcdData(etcdDir) && !hasData(etcdDir):
 		return warnings, nil

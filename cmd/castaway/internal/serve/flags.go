@@ -25,9 +25,6 @@ type serveOptions struct {
 	clusterState, walDir string
 	logLevel, logFormat  string
 
-	// asEtcd is the result of RunsAsEtcd.
-	asEtcd bool
-
 	// config receives most flags directly.
 	config embed.Config
 

@@ -37,7 +37,6 @@ func (in input) resolve(t *testing.T) (config embed.Config, warnings []string, e
 		args = append(args, "--config-file", writeConfig(t, in.file))
 	}
 	o := newServeOptions()
-	o.asEtcd = true
 	table := o.table()
 	flags, err := parseCommandLine(table, args)
 	if err == nil {
@@ -310,7 +309,7 @@ func TestAcceptedInput(t *testing.T) {
 	}
 }
 
-// In etcd's place, the server does not start empty where etcd would find its data.
+// The server does not start empty where etcd would find its data.
 func TestDataOfEtcd(t *testing.T) {
 	t.Chdir(t.TempDir())
 	if err := os.CopyFS(".", fstest.MapFS{

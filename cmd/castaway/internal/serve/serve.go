@@ -79,7 +79,6 @@ For existing etcd configurations: initial-cluster initial-cluster-state initial-
 
 func runServe(cmd *cobra.Command, args []string) error {
 	o := newServeOptions()
-	o.asEtcd = RunsAsEtcd()
 	table := o.table()
 	flags, err := parseCommandLine(table, args)
 	if errors.Is(err, flag.ErrHelp) {
