@@ -179,6 +179,21 @@ func TestSuite(t *testing.T) {
 			[3]int{0, 2, 0},
 		},
 		{
+			"a chosen fault is impossible", "",
+			func(ctx context.Context, s *session, out io.Writer) (string, error) {
+				_, _ = s.execute("crash S1")
+				_, _ = s.execute("kill S1")
+				return putThen(1, pass)(ctx, s, out)
+			},
+			cli.StatusUndecided, `nothing was tested: .*kill S1`,
+			[3]int{0, 1, 0},
+		},
+		{
+			"a requested kind can't occur", "--seeds 1 --with long-outage", putThen(10, pass),
+			cli.StatusUndecided, `nothing was tested: .*no long-outage fault occurred`,
+			[3]int{0, 1, 0},
+		},
+		{
 			"no time to shrink", "--seeds 1 --shrink-for 1s", putThen(10, func(*session) string { return failIf(true) }),
 			cli.StatusFailed, `The faults:.*stopped early.*--seed 1 -- `,
 			[3]int{1, 0, 0},
