@@ -50,6 +50,26 @@
 //   - A corrupted store may differ from the leader's if CORRUPT is raised or if comparing hashes can't reveal the
 //     difference.
 //
+// # When liveness is required
+//
+// A cluster that fails to recover violates liveness only if these six conditions have held since the midpoint of the
+// time limit. Package internal/timing has the exact formulas.
+//
+//  1. A majority of the voters is connected and has lost no data. Two members are connected if both run with correct
+//     clocks and their links aren't blocked, flapping, or lossy.
+//  2. The majority's links and disks are fast enough for a heartbeat or a round trip to fit into the shortest election
+//     timeout (§5.6 of the Raft paper).
+//  3. No other member can disrupt the majority. Either no other member can reach it, or pre-vote, check-quorum, and
+//     stickiness are all on (see examples/partial-partition-paper.scenario). If the other member has been removed from
+//     the cluster, stickiness alone is enough.
+//  4. No faulty member holds on to the leadership, since Raft doesn't replace a leader for being slow.
+//  5. The time limit is long enough for a correct cluster. If it isn't, the trace suggests a longer one. No limit is
+//     long enough if election timeouts don't vary or the scenario uses benign, because votes can then split forever
+//     (§5.2).
+//  6. The clients can't have overloaded the cluster. Overload is possible only with a bottleneck (see
+//     liveness_load.go), such as limited bandwidth or raft-limits. In that case, if the clients' workloads end, the
+//     check starts over for the remaining time.
+//
 // # Results of the liveness check
 //
 // The liveness check records its result in the trace as one of the events below. A "settled" event stays in the trace
@@ -57,8 +77,8 @@
 //
 //   - "settled": All requirements are met. The trace names any members that weren't connected or couldn't be compared
 //     with the leader.
-//   - "property-violated": A requirement isn't met, although the fault model's six conditions for liveness hold. The
-//     report shows who could reach whom and what was waiting.
+//   - "property-violated": A requirement isn't met, although the six conditions for liveness hold. The report shows
+//     who could reach whom and what was waiting.
 //   - "quorum-lost": The running voters with intact data can't elect a leader.
 //   - "liveness-unchecked": The cluster hasn't settled, but it didn't have to, because a condition other than quorum
 //     doesn't hold. The trace explains which.

@@ -41,7 +41,11 @@ const (
 )
 
 // BenchmarkScenario plays each variant of a scenario in the simulator and on three etcd processes, and prints what the
-// clients saw in both. Each iteration is one run on a new cluster. See docs/reference/accuracy.md for the command.
+// clients saw in both. Each iteration is one run on a new cluster. It needs Linux with user namespaces, ip, strace,
+// and nft. This command runs each variant five times:
+//
+//	go -C tools/compat test . -exec 'unshare -Urn' -run '^$' -bench Scenario -benchtime 5x \
+//	  -scenario docs/reference/accuracy/leader-disk.scenario
 //
 // A scenario can use the following, each listed with what it becomes on etcd:
 //
