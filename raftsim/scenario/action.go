@@ -1,15 +1,12 @@
 package scenario
 
 import (
-	"errors"
-	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/castaway-kv/castaway/internal/syntax"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
-	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // parsedAction is a fault or request from a scenario. text, if set, replaces action.String() when formatting.
@@ -25,34 +22,32 @@ func (d parsedAction) canonicalText() string {
 	return d.action.String()
 }
 
-// actions maps each action keyword to its parser, except `link`, `client` and `when` (see parseActionArgs).
+// actions maps each action keyword to its parser, except `link`, `client` and `when` (see actionParser).
 var actions = []keywordParser[action.Action]{
 	{"crash", parseCrashAction},
-	{"kill", multiMemberParser(func(t action.Target) action.Action { return action.Kill{Member: t} })},
+	{"kill", parseKill},
 	{"restart", parseRestartAction},
-	{"force-new-cluster", singleMemberParser(func(t action.Target) action.Action {
-		return action.ForceNewCluster{Member: t}
-	})},
+	{"force-new-cluster", func(r *parser) action.Action { return action.ForceNewCluster{Member: r.member()} }},
 	{"snapshot", parseSnapshotAction},
 	{"pause", parsePause},
 	{"resume", parseResumeAction},
 	{"clock", parseClock},
-	{"timeout", singleMemberParser(func(t action.Target) action.Action { return action.Timeout{Member: t} })},
-	{"transfer", singleMemberParser(func(t action.Target) action.Action { return action.Transfer{To: t} })},
+	{"timeout", func(r *parser) action.Action { return action.Timeout{Member: r.member()} }},
+	{"transfer", func(r *parser) action.Action { return action.Transfer{To: r.member()} }},
 	{"settle", parseSettle},
-	{"end-faults", func(*parser) (action.Action, error) { return action.EndFaults{}, nil }},
+	{"end-faults", func(*parser) action.Action { return action.EndFaults{} }},
 	{"partition", parsePartition},
 	{"isolate", parsePartition},
 	{"heal", parseHealAction},
-	{"bridge", singleMemberParser(func(t action.Target) action.Action { return action.Bridge{Member: t} })},
-	{"ring", func(*parser) (action.Action, error) { return action.Ring{}, nil }},
+	{"bridge", func(r *parser) action.Action { return action.Bridge{Member: r.member()} }},
+	{"ring", func(*parser) action.Action { return action.Ring{} }},
 	{"flap", parseFlap},
 	{"link", nil},
 	{"drop", messageFaultParser(action.Drop)},
 	{"duplicate", messageFaultParser(action.Duplicate)},
 	{"delay", messageFaultParser(action.Delay)},
 	{"deliver", messageFaultParser(action.Deliver)},
-	{"disconnect", parseDisconnect},
+	{"disconnect", func(r *parser) action.Action { return action.Disconnect{Client: r.clientName()} }},
 	{"disk", parseDisk},
 	{"members", parseReconfigure},
 	{"client", nil},
@@ -61,8 +56,8 @@ var actions = []keywordParser[action.Action]{
 
 // actionNames lists the action keywords. timedKeywords adds the other keywords that can follow `at TIME`.
 var (
-	actionNames   = keywordsOf(actions)
-	timedKeywords = append(slices.Clip(actionNames), keywordsOf(lessonStatements)...)
+	actionNames   = syntax.Names(actions)
+	timedKeywords = append(slices.Clip(actionNames), syntax.Names(lessonStatements)...)
 )
 
 // ParseAction parses text as an action, such as `crash S2` or `client you@S1 get counter`, for a cluster with
@@ -70,142 +65,101 @@ var (
 func ParseAction(text string, numMembers int) (action.Action, error) {
 	sc := &Scenario{config: raftsim.DefaultConfig(numMembers), anyClient: true}
 	d, err := sc.parseAction(text)
-	if err != nil {
-		return nil, err
-	}
-	return d.action, nil
+	return d.action, err
 }
 
 // parseAction parses text as an action on the members and clients of s. The error is an *Error with Line 0.
 func (s *Scenario) parseAction(text string) (parsedAction, error) {
-	d, at, err := s.readAction(text)
-	if err != nil {
-		return parsedAction{}, &Error{Column: syntax.Column(text, at), Text: err.Error()}
+	r := &parser{sc: s}
+	r.check(syntax.CheckText(text))
+	if r.err == nil {
+		words, _, err := syntax.Split(text)
+		r.Reader = syntax.NewReader(words, 0)
+		r.check(err)
+	}
+
+	keyword := r.Peek()
+	d := r.action()
+	r.check(inKeyword(keyword, r.ExpectEnd()))
+	if r.err != nil {
+		column := syntax.Column(text, syntax.OffsetOf(r.err, r.Offset()))
+		return parsedAction{}, &Error{Column: column, Text: r.err.Error()}
 	}
 	return d, nil
 }
 
-// readAction parses text as an action, such as `crash S2`. errOffset is the byte offset of err in text.
-func (s *Scenario) readAction(text string) (d parsedAction, errOffset int, err error) {
-	if err := syntax.CheckText(text); err != nil {
-		return parsedAction{}, syntax.OffsetOf(err, 0), err
-	}
-	words, _, err := syntax.Split(text)
-	if err != nil {
-		return parsedAction{}, syntax.OffsetOf(err, 0), err
-	}
-
-	r := newParser(s, words, 0)
-	name, err := r.Choice("action", actionNames...)
-	if err != nil {
-		return parsedAction{}, r.Offset(), err
-	}
-
-	if d, err = parseActionArgs(r, name); err == nil {
-		err = r.ExpectEnd()
-	}
-	return d, syntax.OffsetOf(err, r.Offset()), inKeyword(name, err)
-}
-
 // action reads a fault or a request, such as `crash S2`: a keyword and its arguments.
-func (r *parser) action() (parsedAction, error) {
-	name, err := r.Choice("action", actionNames...)
-	if err != nil {
-		return parsedAction{}, err
-	}
-
-	d, err := parseActionArgs(r, name)
-	return d, inKeyword(name, err)
+func (r *parser) action() parsedAction {
+	name := r.choice("action", actionNames...)
+	return r.within(name, actionParser(name))
 }
 
-// parseActionArgs reads the arguments of the action whose keyword, such as "crash", is given in name.
-func parseActionArgs(r *parser, name string) (parsedAction, error) {
+// actionParser returns the parser for the arguments of the action with a keyword, such as "crash".
+func actionParser(keyword string) func(*parser) parsedAction {
 	// These parsers also return the canonical text, so they do not fit the actions table.
-	switch name {
+	switch keyword {
 	case "link":
-		return parseLink(r)
+		return parseLink
 	case "client":
-		return parseInvoke(r)
+		return parseInvoke
 	case "when":
-		return parseWhen(r)
+		return parseWhen
 	}
 
-	i := slices.Index(actionNames, name)
-	a, err := actions[i].parse(r)
-	return parsedAction{action: a}, err
+	parse := actions[slices.Index(actionNames, keyword)].parse
+	return func(r *parser) parsedAction { return parsedAction{action: parse(r)} }
 }
 
 // parseWhen reads the rest of `when EVENT [times N] ACTION`, which defers ACTION until EVENT occurs.
-func parseWhen(r *parser) (parsedAction, error) {
+func parseWhen(r *parser) parsedAction {
 	r.depth++
 	if r.depth > action.MaxWhenDepth {
-		return parsedAction{}, fmt.Errorf("an action can wait for at most %d events", action.MaxWhenDepth)
+		r.failf("an action can wait for at most %d events", action.MaxWhenDepth)
 	}
 
-	p, err := parsePattern(r)
-	if err != nil {
-		return parsedAction{}, err
+	when := action.When{Pattern: parsePattern(r), Times: parseTimes(r)}
+	d := r.action()
+	if r.err != nil {
+		return parsedAction{}
 	}
-
-	when := action.When{Pattern: p}
-	if when.Times, err = parseTimes(r); err != nil {
-		return parsedAction{}, err
-	}
-
-	d, err := r.action()
-	if err != nil {
-		return parsedAction{}, err
-	}
-
 	when.Action = d.action
+
 	// Replace the inner action's default spelling with its canonical text.
 	text := strings.TrimSuffix(when.String(), d.action.String()) + d.canonicalText()
-	return parsedAction{action: when, text: text}, nil
+	return parsedAction{action: when, text: text}
 }
 
 // parseAtStatement reads the rest of an `at TIME …` line: a fault, a request, a caption or a bookmark.
-func parseAtStatement(r *parser) (string, error) {
+func parseAtStatement(r *parser) string {
 	sc := r.sc
 	l := r.line
-	var err error
-	if l.at, err = r.parseWord("a time", sc.parseTime); err != nil {
-		return "", err
-	}
+
+	l.at = r.parseWord("a time", sc.parseTime)
 	if l.at < sc.lastTime {
-		return "", fmt.Errorf("%v is earlier than %v on a previous line: sort the lines by time",
-			l.at, sc.lastTime)
+		r.failf("%v is earlier than %v on a previous line: sort the lines by time", l.at, sc.lastTime)
 	}
 	if l.at > sc.length {
-		return "", fmt.Errorf("%v is after the end of the run at %v: make the run longer or choose an earlier time",
-			l.at, sc.length)
+		r.failf("%v is after the end of the run at %v: make the run longer or choose an earlier time", l.at, sc.length)
 	}
 	sc.lastTime = l.at
 
-	name, err := r.Choice("action", timedKeywords...)
-	if err != nil {
-		return "", err
-	}
-
 	// timedKeywords lists the actions first, and then the lesson statements.
+	name := r.choice("action", timedKeywords...)
 	if i := slices.Index(timedKeywords, name) - len(actions); i >= 0 {
-		text, err := lessonStatements[i].parse(r)
-		return joinWords(l.at.String(), name, text), inKeyword(name, err)
+		return joinWords(l.at.String(), name, r.within(name, lessonStatements[i].parse))
 	}
 
-	l.scheduled, err = parseActionArgs(r, name)
+	l.scheduled = r.within(name, actionParser(name))
 	sc.config.Schedule = append(sc.config.Schedule, action.Scheduled{At: l.at, Action: l.scheduled.action})
 	// An action's canonical text is formatted on demand, from l.scheduled.
-	return "", inKeyword(name, err)
+	return ""
 }
 
-// formatAt returns the line that schedules d.
-func (d parsedAction) formatAt(at unit.Time) string { return d.statementAt(at).Text() }
-
 // parseRunStatement reads the rest of `run TIME`, which sets the virtual duration of the run.
-func parseRunStatement(r *parser) (text string, err error) {
-	r.sc.length, err = r.parseWord("how long to run, such as 20s", r.sc.parseTime)
-	if err == nil && r.sc.length == 0 {
-		err = errors.New("expected more than 0")
+func parseRunStatement(r *parser) string {
+	r.sc.length = r.parseWord("how long to run, such as 20s", r.sc.parseTime)
+	if r.sc.length == 0 {
+		r.failf("expected more than 0")
 	}
-	return r.sc.length.String(), err
+	return r.sc.length.String()
 }

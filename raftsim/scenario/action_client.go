@@ -11,58 +11,50 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// parseClientName returns name unchanged, or an error if it is malformed or s has no such client.
-func (s *Scenario) parseClientName(name string) (string, error) {
-	if err := action.CheckClientName(name); err != nil {
-		return "", err
+// checkClient fails if name is malformed or the scenario has no such client.
+func (r *parser) checkClient(name string) {
+	r.check(action.CheckClientName(name))
+	if !r.sc.anyClient && !r.sc.hasClient(name) {
+		r.check(syntax.UnknownWord("client", name, r.sc.clientNames()))
 	}
-	if !s.anyClient && !s.hasClient(name) {
-		return "", syntax.UnknownWord("client", name, s.clientNames())
-	}
-	return name, nil
 }
 
 // clientName reads the name of one of the scenario's clients.
-func (r *parser) clientName() (string, error) {
-	return r.parseWord("a client's name", r.sc.parseClientName)
+func (r *parser) clientName() string {
+	name := r.word("a client's name")
+	r.checkClient(name)
+	return name
 }
 
 // parseInvoke reads the rest of the action `client NAME[@MEMBER] [CALLER] COMMAND`. MEMBER defaults to the leader.
-func parseInvoke(r *parser) (parsedAction, error) {
-	text, err := r.Next("a client's name")
-	if err != nil {
-		return parsedAction{}, err
-	}
-	name, at, addressed := strings.Cut(text, "@")
-	if name, err = r.sc.parseClientName(name); err != nil {
-		return parsedAction{}, err
-	}
+func parseInvoke(r *parser) parsedAction {
+	name, at, addressed := strings.Cut(r.word("a client's name"), "@")
+	r.checkClient(name)
 
 	member := action.Leader
 	if addressed {
-		if member, err = r.sc.parseMember(at); err != nil {
-			return parsedAction{}, fmt.Errorf("%s: %w", name, err)
-		}
+		var err error
+		member, err = r.sc.parseMember(at)
+		r.check(inKeyword(name, err))
 	}
 
 	// Any client can send a request, but watch commands need a manual client: one declared with neither a workload nor
 	// a watch. They would otherwise interfere with what the client does on its own.
 	switch {
 	case r.Accept("unwatch"):
-		return parsedAction{action: action.StopWatch{Client: name}}, r.sc.checkManual(name, r.Offset())
+		r.checkManual(name, r.Offset())
+		return parsedAction{action: action.StopWatch{Client: name}}
 	case r.Accept("progress"):
-		return parsedAction{action: action.RequestProgress{Client: name}}, r.sc.checkManual(name, r.Offset())
+		r.checkManual(name, r.Offset())
+		return parsedAction{action: action.RequestProgress{Client: name}}
 	}
 
 	pos := r.Offset()
 	caller, c, err := etcdctl.ReadWithCaller(&r.Reader)
-	if err != nil {
-		return parsedAction{}, err
-	}
-
+	r.check(err)
 	if c.Watch != nil {
-		watch := action.StartWatch{Client: name, Member: member, Watch: *c.Watch, Caller: caller}
-		return parsedAction{action: watch}, r.sc.checkManual(name, pos)
+		r.checkManual(name, pos)
+		return parsedAction{action: action.StartWatch{Client: name, Member: member, Watch: *c.Watch, Caller: caller}}
 	}
 
 	a := action.Invoke{
@@ -71,45 +63,38 @@ func parseInvoke(r *parser) (parsedAction, error) {
 	}
 	// Keep the abbreviated or encoded spelling for when the scenario is formatted.
 	if c.ShortForm != "" {
-		return parsedAction{action: a, text: a.FormatAs(c.ShortForm)}, nil
+		return parsedAction{action: a, text: a.FormatAs(c.ShortForm)}
 	}
-	return parsedAction{action: a}, nil
+	return parsedAction{action: a}
 }
 
-// checkManual returns an error at byte offset pos if client runs a workload. Only manual clients, which just execute
-// scheduled commands, accept watch commands.
-func (s *Scenario) checkManual(client string, pos int) error {
-	// An undeclared client gets here only from ParseAction, which accepts any name.
-	if i, ok := s.clients[client]; !ok || s.config.Clients[i].Manual {
-		return nil
+// checkManual fails at byte offset pos if client runs a workload. Only manual clients, which just execute scheduled
+// commands, accept watch commands.
+func (r *parser) checkManual(client string, pos int) {
+	// An undeclared client is valid only for ParseAction, which accepts any name.
+	if i, ok := r.sc.clients[client]; ok && !r.sc.config.Clients[i].Manual {
+		err := fmt.Errorf("client %s has a workload: only a manual client accepts watch commands", client)
+		r.check(syntax.ErrorAt(pos, err))
 	}
-	return syntax.ErrorAt(pos, fmt.Errorf("client %s has a workload: only a manual client accepts watch commands",
-		client))
-}
-
-// parseDisconnect reads the rest of the action `disconnect CLIENT`.
-func parseDisconnect(r *parser) (action.Action, error) {
-	name, err := r.clientName()
-	return action.Disconnect{Client: name}, err
 }
 
 // parseRequestFault reads the rest of `drop request [of CLIENT]`, `delay response [of CLIENT] by TIME` and the like.
 // onResponse is set if the fault affects the response rather than the request.
-func parseRequestFault(r *parser, fault action.DeliveryFault, onResponse bool) (action.Action, error) {
+func parseRequestFault(r *parser, fault action.DeliveryFault, onResponse bool) action.Action {
 	a := action.RequestFault{Fault: fault, Response: onResponse}
-	var err error
 	if r.Accept("of") {
-		if a.Client, err = r.clientName(); err != nil {
-			return nil, err
-		}
+		a.Client = r.clientName()
 	}
-
 	if fault == action.Delay {
-		if _, err = r.Choice("word", "by"); err == nil {
-			a.By, err = r.parseWord("a time such as 20ms", unit.ParseTime)
-		}
+		a.By = parseDelay(r)
 	}
-	return a, err
+	return a
+}
+
+// parseDelay reads `by TIME`.
+func parseDelay(r *parser) unit.Time {
+	r.choice("word", "by")
+	return r.parseWord("a time such as 20ms", unit.ParseTime)
 }
 
 // parseDirectedLink parses a network link such as S1>S2 into the From and To fields of the result.

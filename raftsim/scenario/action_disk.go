@@ -13,65 +13,50 @@ var diskFaults = []string{
 }
 
 // parseDisk reads the rest of the action `disk MEMBER FAULT …`, which injects a disk fault.
-func parseDisk(r *parser) (action.Action, error) {
-	member, err := r.member()
-	if err != nil {
-		return nil, err
-	}
-	fault, err := r.Choice("fault", diskFaults...)
-	if err != nil {
-		return nil, err
-	}
-
-	switch fault {
+func parseDisk(r *parser) action.Action {
+	member := r.member()
+	switch r.choice("fault", diskFaults...) {
 	case "slow":
-		factor, err := r.Int("a slowdown factor", 1, 1_000_000)
-		snapshotsOnly := err == nil && r.Accept(action.SnapshotPart.String())
-		return action.SlowDisk{Member: member, Factor: factor, SnapshotsOnly: snapshotsOnly}, err
+		factor := r.number("a slowdown factor", 1, 1_000_000)
+		return action.SlowDisk{Member: member, Factor: factor, SnapshotsOnly: r.Accept(action.SnapshotPart.String())}
 	case "full":
-		return parseDiskFull(r, member)
+		return action.FillDisk{Member: member, Bytes: parseFreeSpace(r)}
 	case "flip":
-		part, at, err := parseDamage(r)
-		return action.FlipBit{Member: member, Part: part, FromEnd: at}, err
+		part, at := parseDamage(r)
+		return action.FlipBit{Member: member, Part: part, FromEnd: at}
 	case "unreadable":
-		part, at, err := parseDamage(r)
-		return action.UnreadableSector{Member: member, Part: part, FromEnd: at}, err
+		part, at := parseDamage(r)
+		return action.UnreadableSector{Member: member, Part: part, FromEnd: at}
 	case "fail-sync":
-		return action.FailSync{Member: member}, nil
+		return action.FailSync{Member: member}
 	case "lose-sync":
-		return action.LoseSync{Member: member}, nil
+		return action.LoseSync{Member: member}
 	case "copy":
-		return action.CopyDisk{Member: member}, nil
+		return action.CopyDisk{Member: member}
 	case "revert":
-		return action.RevertDisk{Member: member}, nil
+		return action.RevertDisk{Member: member}
 	case "corrupt-value":
-		key, err := r.NonEmpty("a key")
-		return action.CorruptValue{Member: member, Key: key}, err
+		return action.CorruptValue{Member: member, Key: r.nonEmpty("a key")}
 	case "repair":
-		return action.RepairDisk{Member: member}, nil
+		return action.RepairDisk{Member: member}
 	default:
-		return action.Wipe{Member: member}, nil
+		return action.Wipe{Member: member}
 	}
 }
 
-// parseDiskFull reads the argument of the fault `disk MEMBER full`: the remaining free space, or `unlimited`.
-func parseDiskFull(r *parser, member action.Target) (action.Action, error) {
+// parseFreeSpace reads the argument of the fault `disk MEMBER full`: a size, or `unlimited`, for which it returns -1.
+func parseFreeSpace(r *parser) int64 {
 	if r.Accept(action.Unlimited) {
-		return action.FillDisk{Member: member, Bytes: -1}, nil
+		return -1
 	}
-	bytes, err := r.parseWord("the free space, such as 4KiB, or "+action.Unlimited, unit.ParseSize)
-	return action.FillDisk{Member: member, Bytes: bytes}, err
+	return r.parseWord("the free space, such as 4KiB, or "+action.Unlimited, unit.ParseSize)
 }
 
 // parseDamage reads `log|snapshot [OFFSET]`: the file to corrupt, and the byte offset from its end (-1 if omitted).
-func parseDamage(r *parser) (part action.DiskPart, fromEnd int64, err error) {
-	name, err := r.Choice("part", action.LogPart.String(), action.SnapshotPart.String())
-	if name == action.SnapshotPart.String() {
-		part = action.SnapshotPart
+func parseDamage(r *parser) (part action.DiskPart, fromEnd int64) {
+	part = r.parseEnum("part", []action.DiskPart{action.LogPart, action.SnapshotPart})
+	if r.Done() {
+		return part, -1
 	}
-	if err != nil || r.Done() {
-		return part, -1, err
-	}
-	fromEnd, err = r.Int("", 0, math.MaxInt64)
-	return part, fromEnd, err
+	return part, r.number("", 0, math.MaxInt64)
 }

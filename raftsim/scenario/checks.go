@@ -183,7 +183,7 @@ func (r *Result) ExpectationChecks() (checks check.List) {
 		checks = append(checks, r.judgeExpectation(e))
 	}
 
-	dependsOnLength := func(e Expectation) bool { return e.keyword != "verdict" && e.keyword != "violated" }
+	dependsOnLength := func(e Expectation) bool { return !isAboutVerdict(e.keyword) }
 	if r.World.HasEnded() && slices.ContainsFunc(r.Expectations, dependsOnLength) {
 		const text = "the expectations cover the run only up to the violation, which ended it"
 		checks = append(checks, check.Check{Kind: check.OfOther, Subject: "expect", Reason: text, Text: text})

@@ -26,65 +26,49 @@ const (
 )
 
 // parseClientStatement reads the rest of `client NAME… WORKLOAD …`, which declares clients with the same workload.
-func parseClientStatement(r *parser) (string, error) {
-	names, kind, err := parseClientNames(r)
-	if err != nil {
-		return "", err
+func parseClientStatement(r *parser) string {
+	names, kind := parseClientNames(r)
+	if r.err != nil {
+		return ""
 	}
 
-	args := make([]string, len(kind.args))
-	for i, expected := range kind.args {
-		if args[i], err = r.NonEmpty(expected); err != nil {
-			return "", err
-		}
-	}
-
+	args := lists.Map(kind.args, r.nonEmpty)
 	client := kind.newClient(args)
 	if kind.watches {
-		if *client.Watch, err = etcdctl.ReadWatch(&r.Reader, watchStopWords(&client)); err != nil {
-			return "", err
-		}
+		*client.Watch = r.checked(etcdctl.ReadWatch(&r.Reader, watchStopWords(&client)))
 	}
-
-	settings, err := readSettings(r, "setting of a client", acceptedSettings(&client))
-	if err != nil {
-		return "", err
-	}
+	settings := readSettings(r, "setting of a client", acceptedSettings(&client))
+	r.check(r.sc.addClients(names, client))
 
 	head := joinWords(joinWords(names...), formatWorkload(kind.keyword, args, &client))
 	r.line.parts = parts{head: head, settings: settings, clients: names}
-	return r.line.parts.String(), r.sc.addClients(names, client)
+	return r.line.parts.String()
 }
 
 // parseClientNames reads the names of new clients, and the workload keyword that ends them.
-func parseClientNames(r *parser) (names []string, kind *clientKind, err error) {
+func parseClientNames(r *parser) (names []string, kind *clientKind) {
 	seen := map[string]bool{}
-	for {
-		text, err := r.Next("a workload: " + english.Alternatives(workloadNames()))
-		if err != nil {
-			return nil, nil, suggestWorkload(names, err)
+	for !r.Done() && findClientKind(r.Peek()) == nil {
+		name := r.word("")
+		r.check(action.CheckClientName(name))
+		if seen[name] {
+			r.failf("client %s is named twice", name)
 		}
-		if kind = findClientKind(text); kind != nil {
-			break
+		if r.sc.hasClient(name) {
+			r.failf("client %s already exists", name)
 		}
-
-		if err := action.CheckClientName(text); err != nil {
-			return nil, nil, err
-		}
-		if seen[text] {
-			return nil, nil, fmt.Errorf("client %s is named twice", text)
-		}
-		if r.sc.hasClient(text) {
-			return nil, nil, fmt.Errorf("client %s already exists", text)
-		}
-		seen[text] = true
-		names = append(names, text)
+		seen[name] = true
+		names = append(names, name)
 	}
 
+	keyword, err := r.Next("a workload: " + english.Alternatives(workloadNames()))
+	if err != nil {
+		r.check(suggestWorkload(names, err))
+	}
 	if len(names) == 0 {
-		return nil, nil, fmt.Errorf("expected a name before %s", kind.keyword)
+		r.failf("expected a name before %s", keyword)
 	}
-	return names, kind, nil
+	return names, findClientKind(keyword)
 }
 
 // suggestWorkload returns err, or a "did you mean" error if a client name looks like a misspelled workload keyword.
@@ -328,10 +312,10 @@ func acceptedSettings(c *raftsim.Client) []setting {
 }
 
 // parseEndpoint reads the member to which a client sends its requests.
-func parseEndpoint(r *parser) (action.Target, error) {
+func parseEndpoint(r *parser) action.Target {
 	// anyLeader is just the word "any", which here means any member.
 	if r.Accept(anyLeader) {
-		return action.AnyMember, nil
+		return action.AnyMember
 	}
 	return r.memberOrSuggest("a member, or any", []string{anyLeader})
 }
@@ -345,7 +329,7 @@ func formatEndpoint(t action.Target) string {
 
 // watchStopWords returns the setting names, which end the etcdctl arguments in a `client NAME watch …` line.
 func watchStopWords(c *raftsim.Client) []string {
-	return settingNames(acceptedSettings(c))
+	return syntax.Names(acceptedSettings(c))
 }
 
 func findClientKind(keyword string) *clientKind {

@@ -79,28 +79,26 @@ func clusterSettings(keyword string, c *raftsim.Config) []setting {
 }
 
 // parseClusterStatement reads the rest of a statement that clusterSettings describes, such as `disk sync 1ms..2ms`.
-func parseClusterStatement(r *parser) (string, error) {
+func parseClusterStatement(r *parser) string {
 	keyword := r.line.kind.keyword
 	settings := clusterSettings(keyword, &r.sc.config)
+
 	// The statement has a single value, which directly follows its keyword.
 	if settings[0].name == keyword {
 		return settings[0].parse(r)
 	}
 
 	if r.Done() {
-		return r.Next(english.Alternatives(settingNames(settings))) // fails, and says what is missing
+		r.word(english.Alternatives(syntax.Names(settings))) // fails, and says what is missing
 	}
-	text, err := parseSettings(r, "setting", settings)
-	if err != nil {
-		return "", err
-	}
+	text := parseSettings(r, settings)
 
 	// Settings that constrain each other always share a statement, so this line is to blame for any contradiction.
 	if err := r.sc.config.Validate(); err != nil {
 		// The caller adds the keyword as a prefix, so remove it here.
-		return "", errors.New(strings.TrimPrefix(strings.TrimPrefix(err.Error(), keyword+": "), keyword+" "))
+		r.failf("%s", strings.TrimPrefix(strings.TrimPrefix(err.Error(), keyword+": "), keyword+" "))
 	}
-	return text, nil
+	return text
 }
 
 func parseQuota(text string) (int64, error) {
@@ -141,44 +139,34 @@ func ruleOptions(o *raft.Options) []ruleOption {
 const disableOptionPrefix = "no-"
 
 // parseRulesStatement reads the rest of a `rules` line: a preset of Raft options (etcd or paper), and overrides.
-func parseRulesStatement(r *parser) (_ string, err error) {
-	if r.sc.rules, err = r.Choice("rules", rulesEtcd, rulesPaper); err != nil {
-		return "", err
-	}
-
+func parseRulesStatement(r *parser) string {
+	r.sc.rules = r.choice("rules", rulesEtcd, rulesPaper)
 	options := &r.sc.config.Options
 	if r.sc.rules == rulesPaper {
 		*options = raft.PaperOptions()
 	}
 
 	var valid []string
-	// unset holds the options that the line has not named yet.
-	unset := map[string]*bool{}
+	fields := map[string]*bool{}
 	for _, o := range ruleOptions(options) {
 		valid = append(valid, o.name, disableOptionPrefix+o.name)
-		unset[o.name] = o.field
+		fields[o.name] = o.field
 	}
 
+	var given []namedText
 	for !r.Done() {
-		word, err := r.Choice("option", valid...)
-		if err != nil {
-			return "", err
-		}
-
+		word := r.choice("option", valid...)
 		name, off := strings.CutPrefix(word, disableOptionPrefix)
-		if unset[name] == nil {
-			return "", fmt.Errorf("%s is given twice", name)
-		}
-		*unset[name] = !off
-		delete(unset, name)
-		r.line.parts.settings = append(r.line.parts.settings, namedText{name, word})
+		r.checkNotGiven(name, given)
+		*fields[name] = !off
+		given = append(given, namedText{name, word})
+	}
+	if options.LeaseRead && (!options.CheckQuorum || !options.Stickiness) {
+		r.failf("lease-read needs check-quorum and stickiness")
 	}
 
-	if options.LeaseRead && (!options.CheckQuorum || !options.Stickiness) {
-		return "", errors.New("lease-read needs check-quorum and stickiness")
-	}
-	r.line.parts.head = r.sc.rules
-	return r.line.parts.String(), nil
+	r.line.parts = parts{head: r.sc.rules, settings: given}
+	return r.line.parts.String()
 }
 
 // sizeSetting returns a setting that stores a size such as 64KiB in field, in bytes.
@@ -195,12 +183,10 @@ func boundedSizeSetting(name string, limit int64, field *int) setting {
 }
 
 // parseCheckerStatement reads the rest of `checker steps N`, the step budget of the linearizability checker.
-func parseCheckerStatement(r *parser) (text string, err error) {
-	if _, err := r.Choice("setting", "steps"); err != nil {
-		return "", err
-	}
-	r.sc.checkerSteps, err = r.Int("a number of steps", 1, maxNumber)
-	return "steps " + formatNumber(r.sc.checkerSteps), err
+func parseCheckerStatement(r *parser) string {
+	r.choice("setting", "steps")
+	r.sc.checkerSteps = r.number("a number of steps", 1, maxNumber)
+	return "steps " + formatNumber(r.sc.checkerSteps)
 }
 
 // linkSettings returns the settings of l, which the `network` statement and the `link` action accept.
@@ -220,17 +206,15 @@ func linkSettings(l *action.Link) []setting {
 var latencyShapes = []random.Shape{random.Uniform, random.Normal, random.HeavyTail}
 
 // parseLatency reads a range such as 1ms..5ms, and an optional distribution.
-func parseLatency(r *parser) (l action.Latency, err error) {
-	if l.Range, err = r.parseWord("a time such as 5ms, or 1ms..5ms", unit.ParseRange); err != nil {
-		return l, err
-	}
+func parseLatency(r *parser) (l action.Latency) {
+	l.Range = r.parseWord("a time such as 5ms, or 1ms..5ms", unit.ParseRange)
 
 	// A word that resembles no shape is the next setting.
 	if syntax.Nearest(r.Peek(), syntax.Names(latencyShapes)) != "" {
-		l.Shape, err = r.parseEnum("shape", latencyShapes)
+		l.Shape = r.parseEnum("shape", latencyShapes)
 	}
-	if err == nil && l.Min < action.MinLatency {
-		err = fmt.Errorf("expected a latency of at least %v", action.MinLatency)
+	if l.Min < action.MinLatency {
+		r.failf("expected a latency of at least %v", action.MinLatency)
 	}
-	return l, err
+	return l
 }

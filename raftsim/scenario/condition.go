@@ -43,127 +43,111 @@ var conditions = []keywordParser[condition]{
 }
 
 // parseCondition reads one condition of a `goal` statement, such as `leader S2` or `not down S2`.
-func parseCondition(r *parser) (condition, error) {
+func parseCondition(r *parser) condition {
 	negated := r.Accept("not")
-	name, err := r.Choice("condition", keywordsOf(conditions)...)
-	if err != nil {
-		return condition{}, err
-	}
-
-	c, err := conditions[slices.Index(keywordsOf(conditions), name)].parse(r)
-	c.text = joinWords(name, c.text)
+	kind := r.parseEnum("condition", conditions)
+	c := kind.parse(r)
+	c.text = joinWords(kind.keyword, c.text)
 	if negated {
-		return condition{"not " + c.text, func(w *raftsim.World) bool { return !c.holds(w) }}, err
+		return condition{"not " + c.text, func(w *raftsim.World) bool { return !c.holds(w) }}
 	}
-	return c, err
+	return c
 }
 
 // simpleCondition returns the parser of a condition without arguments.
-func simpleCondition(predicate func(*raftsim.World) bool) func(*parser) (condition, error) {
-	return func(*parser) (condition, error) { return condition{holds: predicate}, nil }
+func simpleCondition(predicate func(*raftsim.World) bool) func(*parser) condition {
+	return func(*parser) condition { return condition{holds: predicate} }
 }
 
 // countCondition returns a parser that reads a range such as 1..3. Its condition holds if count(w) is in the range.
-func countCondition(count func(*raftsim.World) int) func(*parser) (condition, error) {
-	return func(r *parser) (condition, error) {
-		a, err := r.countRange()
-		return condition{a.String(), func(w *raftsim.World) bool { return a.contains(count(w)) }}, err
+func countCondition(count func(*raftsim.World) int) func(*parser) condition {
+	return func(r *parser) condition {
+		a := r.countRange()
+		return condition{a.String(), func(w *raftsim.World) bool { return a.contains(count(w)) }}
 	}
 }
 
 // clientCondition returns a parser of a client name. Its condition applies predicate to that client's last operation.
-func clientCondition(predicate func(*raftsim.World, *record.Op) bool) func(*parser) (condition, error) {
-	return func(r *parser) (condition, error) {
-		name, err := r.clientName()
-		i := slices.Index(r.sc.clientNames(), name)
+func clientCondition(predicate func(*raftsim.World, *record.Op) bool) func(*parser) condition {
+	return func(r *parser) condition {
+		name := r.clientName()
+		i := r.sc.clients[name]
 		return condition{name, func(w *raftsim.World) bool {
 			op, ok := w.Inspector().LastOp(i)
 			return ok && predicate(w, &op)
-		}}, err
+		}}
 	}
 }
 
 // memberCondition returns a parser of a member's name. Its condition applies predicate to that member, if it exists.
-func memberCondition(predicate func(*raftsim.MemberView) bool) func(*parser) (condition, error) {
-	return func(r *parser) (condition, error) {
-		t, err := r.numberedMember()
-		return condition{t.String(), func(w *raftsim.World) bool {
-			return slices.Contains(w.MemberIDs(), raft.ID(t)) && predicate(new(w.Member(raft.ID(t))))
-		}}, err
+func memberCondition(predicate func(*raftsim.MemberView) bool) func(*parser) condition {
+	return func(r *parser) condition {
+		id := r.numberedMember()
+		return condition{raft.Name(id), func(w *raftsim.World) bool {
+			return slices.Contains(w.MemberIDs(), id) && predicate(new(w.Member(id)))
+		}}
 	}
 }
 
 // parseLoggedCondition reads the rest of the goal condition `logged KEY VALUE at MEMBER`.
-func parseLoggedCondition(r *parser) (condition, error) {
-	key, value, err := parseKeyValue(r)
-	if err == nil {
-		_, err = r.Choice("word", atMember)
-	}
-	if err != nil {
-		return condition{}, err
-	}
-
-	t, err := r.numberedMember()
-	return condition{quoteWords(key, value) + " at " + t.String(), func(w *raftsim.World) bool {
-		return state.HasLogged(w, raft.ID(t), key, value)
-	}}, err
+func parseLoggedCondition(r *parser) condition {
+	key, value := parseKeyValue(r)
+	r.choice("word", atMember)
+	id := r.numberedMember()
+	return condition{quoteWords(key, value) + " at " + raft.Name(id), func(w *raftsim.World) bool {
+		return state.HasLogged(w, id, key, value)
+	}}
 }
 
 // parseLeaderCondition reads the rest of `leader [S2|any|none]`.
-func parseLeaderCondition(r *parser) (c condition, err error) {
+func parseLeaderCondition(r *parser) condition {
 	want := anyLeader
 	if !r.Done() {
-		want, err = r.Choice("leader", append(r.sc.memberNames(), anyLeader, noLeader)...)
+		want = r.choice("leader", append(r.sc.memberNames(), anyLeader, noLeader)...)
 	}
 	return condition{want, func(w *raftsim.World) bool {
 		return (want == anyLeader && w.Leader() != 0) || want == leaderName(w)
-	}}, err
+	}}
 }
 
 // parseValueCondition reads the rest of the goal condition `value KEY VALUE [at MEMBER]`.
-func parseValueCondition(r *parser) (condition, error) {
-	key, want, err := parseKeyValue(r)
-	if err != nil {
-		return condition{}, err
-	}
+func parseValueCondition(r *parser) condition {
+	key, want := parseKeyValue(r)
 	matches := func(value string, ok bool) bool { return ok && value == want }
 	return parseKeyCondition(r, key, quoteWords(key, want), matches)
 }
 
 // parseAbsentCondition reads the rest of the goal condition `absent KEY [at MEMBER]`.
-func parseAbsentCondition(r *parser) (condition, error) {
-	key, err := r.NonEmpty("a key")
-	if err != nil {
-		return condition{}, err
-	}
+func parseAbsentCondition(r *parser) condition {
+	key := r.nonEmpty("a key")
 	return parseKeyCondition(r, key, kv.Quote(key), func(_ string, ok bool) bool { return !ok })
 }
 
 // parseKeyCondition reads `[at MEMBER]`, and returns a condition that applies predicate to key's value at that member
 // (by default, the most up-to-date one). argsText is the canonical text of the arguments already read.
-func parseKeyCondition(r *parser, key, argsText string, predicate func(value string, ok bool) bool) (condition, error) {
+func parseKeyCondition(r *parser, key, argsText string, predicate func(value string, ok bool) bool) condition {
 	if !r.Accept(atMember) {
 		return condition{argsText, func(w *raftsim.World) bool {
 			return predicate(state.Value(w.CommittedStore(), key))
-		}}, nil
+		}}
 	}
 
-	t, err := r.numberedMember()
-	return condition{argsText + " at " + t.String(), func(w *raftsim.World) bool {
-		id := raft.ID(t)
+	id := r.numberedMember()
+	return condition{argsText + " at " + raft.Name(id), func(w *raftsim.World) bool {
 		isUp := slices.Contains(w.MemberIDs(), id) && w.Store(id) != nil
 		return isUp && predicate(state.Value(w.Store(id), key))
-	}}, err
+	}}
 }
 
 // parseViolatedCondition reads the rest of the goal condition `violated [PROPERTY]`. By default, any property counts.
-func parseViolatedCondition(r *parser) (condition, error) {
+func parseViolatedCondition(r *parser) condition {
 	// These words continue the enclosing goal, so no property is named.
 	if r.Done() || slices.Contains([]string{"and", "for", "then"}, r.Peek()) {
-		return condition{holds: func(w *raftsim.World) bool { return w.Violation() != nil }}, nil
+		return condition{holds: func(w *raftsim.World) bool { return w.Violation() != nil }}
 	}
-	name, err := r.Choice("property", check.Properties()...)
+
+	name := r.choice("property", check.Properties()...)
 	return condition{name, func(w *raftsim.World) bool {
 		return w.Violation() != nil && w.Violation().Property == name
-	}}, err
+	}}
 }

@@ -59,7 +59,7 @@ func (d *Draft) sectionOf(st Statement) *[]Statement {
 	if st.IsTimed() {
 		return &d.Timed
 	}
-	if kind, err := findStatementKind(st.Keyword); err == nil && kind.phase == phaseExpectations {
+	if kind := findStatementKind(st.Keyword); kind != nil && kind.phase == phaseExpectations {
 		return &d.Checks
 	}
 	return &d.Setup
@@ -186,8 +186,8 @@ func (st Statement) setsSameAs(other Statement) bool {
 }
 
 func (st Statement) isRepeatable() bool {
-	kind, err := findStatementKind(st.Keyword)
-	return err == nil && kind.repeatable
+	kind := findStatementKind(st.Keyword)
+	return kind != nil && kind.repeatable
 }
 
 // WithSetting returns d with st in place of the same setting or rule. If d has none, it adds st.

@@ -25,7 +25,7 @@ func (s *Scenario) WithSeed(seed uint64) *Scenario {
 		seeded.lines = s.replaceLine(i, text)
 	} else {
 		i = 1 // line 0 must remain the version line
-		seeded.lines = s.insertLine(i, text)
+		seeded.lines = insertLine(s.lines, i, text)
 	}
 
 	seeded.lines[i], _ = splitLine(seeded.lines[i].text, false) // every number is a valid seed
@@ -56,12 +56,12 @@ func (s *Scenario) WithAction(actionTime unit.Time, actionText string) (*Scenari
 		length := min(unit.MaxDuration, (actionTime/unit.Second+1)*unit.Second)
 		lines = s.replaceLine(s.findLine("run"), "run "+length.String())
 	}
-	return parseEdited((&Scenario{lines: lines}).insertLine(s.insertionIndex(actionTime), act.formatAt(actionTime)))
+	return parseEdited(insertLine(lines, s.insertionIndex(actionTime), act.statementAt(actionTime).Text()))
 }
 
 // parseEdited parses edited lines. Its *Error has no position, because the user has never seen their text.
 func parseEdited(lines []line) (*Scenario, error) {
-	next, err := Parse((&Scenario{lines: lines}).String())
+	next, err := Parse(joinLines(lines))
 	if problem, ok := errors.AsType[*Error](err); ok {
 		return nil, &Error{Text: problem.Text}
 	}
@@ -94,10 +94,10 @@ func (s *Scenario) indexBefore(keywords ...string) (pos int) {
 	return pos
 }
 
-// insertLine returns a copy of s.lines with text inserted as a new line at index i.
-func (s *Scenario) insertLine(i int, text string) []line {
-	end := syntax.LineEnding(s.lines[i-1].text)
-	lines := slices.Clone(s.lines)
+// insertLine returns a copy of lines with text inserted as a new line at index i.
+func insertLine(lines []line, i int, text string) []line {
+	end := syntax.LineEnding(lines[i-1].text)
+	lines = slices.Clone(lines)
 	if end == "" { // the last line has no line break
 		lines[i-1].text += "\n"
 		end = "\n"
@@ -116,7 +116,7 @@ func isCommentOnly(l line) bool { return l.kind == nil && l.comment != "" }
 
 // mustParse parses edited lines, and panics if they are not a valid scenario.
 func (s *Scenario) mustParse(lines []line) *Scenario {
-	s, err := parse((&Scenario{lines: lines}).String(), s.long)
+	s, err := parse(joinLines(lines), s.long)
 	if err != nil {
 		panic("scenario: an edit produced an invalid scenario: " + strconv.Quote(err.Error()))
 	}
@@ -124,50 +124,43 @@ func (s *Scenario) mustParse(lines []line) *Scenario {
 }
 
 // parseBugStatement reads the rest of `bug NAME`, which injects a known bug from package bugs.
-func parseBugStatement(r *parser) (text string, err error) {
+func parseBugStatement(r *parser) string {
 	if _, ok := bugs.Find(r.Peek()); ok && !rule.IsStatement(r.Peek()) {
-		r.sc.bug, err = r.Next("") // keep an opaque alias (Bug.Code) as is: the name would spoil an exercise
+		r.sc.bug = r.word("") // keep an opaque alias (Bug.Code) as is: the name would spoil an exercise
 	} else {
-		r.sc.bug, err = r.Choice("bug", bugNames()...)
+		r.sc.bug = r.choice("bug", bugNames()...)
 	}
-	return r.sc.bug, err
+	return r.sc.bug
 }
 
 // parseRuleStatement reads the rest of `rule NAME EXPRESSION`. All such statements together are the scenario's bug.
-func parseRuleStatement(r *parser) (string, error) {
-	name, err := r.Choice("rule", append(rule.Names(), bugs.OmittableRules()...)...)
-	switch {
-	case err != nil:
-		return "", err
-	case r.sc.findLine("bug") >= 0:
-		return "", errors.New(`a scenario can't have both "bug" and "rule" lines: remove one of them`)
+func parseRuleStatement(r *parser) string {
+	name := r.choice("rule", append(rule.Names(), bugs.OmittableRules()...)...)
+	if r.sc.Has("bug") {
+		r.failf(`a scenario can't have both "bug" and "rule" lines: remove one of them`)
 	}
 
-	statement, err := parseRuleExpression(r, name)
-	if err != nil {
-		return "", err
-	}
+	statement := parseRuleExpression(r, name)
 	r.sc.bug = strings.TrimPrefix(r.sc.bug+bugs.Separator+statement, bugs.Separator)
-	return strings.TrimPrefix(statement, "rule "), bugs.InstallRules(new(raftsim.Config), r.sc.bug)
+	r.check(bugs.InstallRules(new(raftsim.Config), r.sc.bug))
+	return strings.TrimPrefix(statement, "rule ")
 }
 
 // parseRuleExpression reads the expression for the rule with a name, and returns the whole statement.
-func parseRuleExpression(r *parser, name string) (statement string, err error) {
+func parseRuleExpression(r *parser, name string) string {
 	if slices.Contains(bugs.OmittableRules(), name) {
-		value, err := r.Choice("value", "false")
-		return joinWords("rule", name, value), err
+		return joinWords("rule", name, r.choice("value", "false"))
 	}
 
 	words := r.Remaining()
 	text := strings.Join(syntax.Texts(words), " ")
 	blank, _ := rule.Find(name)
 	if _, err := blank.Compile(text); err != nil && len(words) > 0 {
-		return "", syntax.ErrorAt(words[0].Offset+syntax.OffsetOf(err, 0), syntax.WithoutOffset(err))
+		r.check(syntax.ErrorAt(words[0].Offset+syntax.OffsetOf(err, 0), syntax.WithoutOffset(err)))
 	}
-	for _, err = r.Next("an expression"); !r.Done(); {
-		_, err = r.Next("")
-	}
-	return blank.Statement(text), err
+
+	r.skipRest("an expression")
+	return blank.Statement(text)
 }
 
 func bugNames() []string {

@@ -1,7 +1,6 @@
 package scenario
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -65,7 +64,7 @@ var expectations = []keywordParser[expectation]{
 	{"verdict", parseExpectVerdict},
 	{"holds", parseExpectHolds},
 	{"violated", parseExpectViolated},
-	{"settled", func(*parser) (expectation, error) { return expectation{check: checkSettled}, nil }},
+	{"settled", func(*parser) expectation { return expectation{check: checkSettled} }},
 	{"leader", parseExpectLeader},
 	{"elections", parseExpectElections},
 	{"count", parseExpectCount},
@@ -81,31 +80,24 @@ var expectations = []keywordParser[expectation]{
 const maxExpectations = 100
 
 // parseExpectStatement reads the rest of a line `expect …`, an assertion on the result of the run.
-func parseExpectStatement(r *parser) (string, error) {
-	name, err := r.Choice("expectation", keywordsOf(expectations)...)
-	if err != nil {
-		return "", err
-	}
-	e, err := expectations[slices.Index(keywordsOf(expectations), name)].parse(r)
-	if err != nil {
-		return "", inKeyword(name, err)
-	}
-
+func parseExpectStatement(r *parser) string {
 	sc := r.sc
-	statement := expectStatement{keyword: name, expectation: e}
-	if name == "count" {
+	kind := r.parseEnum("expectation", expectations)
+	statement := expectStatement{keyword: kind.keyword, expectation: r.within(kind.keyword, kind.parse)}
+	if kind.keyword == "count" {
 		statement.pattern = new(sc.countPatterns[len(sc.countPatterns)-1])
 	}
+
 	if len(sc.expects) == maxExpectations {
-		return "", fmt.Errorf("too many expectations: expected at most %d", maxExpectations)
+		r.failf("too many expectations: expected at most %d", maxExpectations)
 	}
 	isSame := func(earlier expectStatement) bool { return earlier.String() == statement.String() }
 	if slices.ContainsFunc(sc.expects, isSame) {
-		return "", fmt.Errorf("%v is already on an earlier line", statement)
+		r.failf("%v is already on an earlier line", statement)
 	}
 
 	sc.expects = append(sc.expects, statement)
-	return joinWords(name, e.argument), nil
+	return joinWords(statement.keyword, statement.argument)
 }
 
 // Words that can follow `expect leader` instead of a member.
@@ -123,33 +115,30 @@ func leaderName(w *raftsim.World) string {
 }
 
 // parseExpectLeader reads the rest of `expect leader [S2|any|none]`: who leads at the end of the run.
-func parseExpectLeader(r *parser) (expectation, error) {
-	c, err := parseLeaderCondition(r)
+func parseExpectLeader(r *parser) expectation {
+	c := parseLeaderCondition(r)
 	return expectation{c.text, func(run *Result) finding {
 		return found(leaderName(run.World), c.holds(run.World))
-	}}, err
+	}}
 }
 
 // parseExpectElections reads the rest of `expect elections RANGE`: how many elections are won.
-func parseExpectElections(r *parser) (expectation, error) {
-	want, err := r.countRange()
+func parseExpectElections(r *parser) expectation {
+	want := r.countRange()
 	return expectation{want.String(), func(run *Result) finding {
 		return found(fmt.Sprintf("%d won", run.Elections), want.contains(run.Elections))
-	}}, err
+	}}
 }
 
 // parseExpectCount reads the rest of `expect count PATTERN RANGE`: how many trace events match PATTERN.
-func parseExpectCount(r *parser) (expectation, error) {
-	p, err := parsePattern(r)
-	if err != nil {
-		return expectation{}, err
-	}
+func parseExpectCount(r *parser) expectation {
+	p := parsePattern(r)
 
 	// Run counts the matches of each pattern, at the same index of Result.counts.
 	i := len(r.sc.countPatterns)
 	r.sc.countPatterns = append(r.sc.countPatterns, p)
 
-	want, err := r.countRange()
+	want := r.countRange()
 	return expectation{p.String() + " " + want.String(), func(run *Result) finding {
 		// A misspelt key matches no event, so a count of 0 proves nothing unless the run uses the key. The exception is
 		// a count of requests, because a scenario may well expect that none is sent for a key.
@@ -159,7 +148,7 @@ func parseExpectCount(r *parser) (expectation, error) {
 			return notChecked("no request or watch uses the key " + syntax.Quote(p.On))
 		}
 		return found(strconv.Itoa(run.counts[i]), want.contains(run.counts[i]))
-	}}, err
+	}}
 }
 
 // usesKey reports whether a client of the run watches, reads, compares or changes a key.
@@ -173,9 +162,9 @@ func (r *Result) usesKey(key string) bool {
 }
 
 // parseExpectGoals handles `expect goals`: the run must reach every `goal` of the scenario.
-func parseExpectGoals(r *parser) (expectation, error) {
-	if r.sc.findLine("goal") < 0 {
-		return expectation{}, errors.New("there is no goal")
+func parseExpectGoals(r *parser) expectation {
+	if !r.sc.Has("goal") {
+		r.failf("there is no goal")
 	}
 
 	return expectation{check: func(run *Result) finding {
@@ -186,29 +175,26 @@ func parseExpectGoals(r *parser) (expectation, error) {
 			}
 		}
 		return found(fmt.Sprintf("%d of %d reached", n, len(run.Goals)), n == len(run.Goals))
-	}}, nil
+	}}
 }
 
-func parseKeyValue(r *parser) (key, value string, err error) {
-	if key, err = r.NonEmpty("a key and a value"); err == nil {
-		value, err = r.Next("a value")
-	}
-	return key, value, err
+func parseKeyValue(r *parser) (key, value string) {
+	return r.nonEmpty("a key and a value"), r.word("a value")
 }
 
 // storeIsNotCurrent is why a key can't be checked if the members that know its value are down.
 const storeIsNotCurrent = "no running member has applied all committed entries"
 
 // parseExpectValue reads the rest of `expect value KEY VALUE`: a key's value at the end of the run.
-func parseExpectValue(r *parser) (expectation, error) {
-	key, want, err := parseKeyValue(r)
-	return expectation{quoteWords(key, want), checkFinalValue(key, &want)}, err
+func parseExpectValue(r *parser) expectation {
+	key, want := parseKeyValue(r)
+	return expectation{quoteWords(key, want), checkFinalValue(key, &want)}
 }
 
 // parseExpectAbsent reads the rest of `expect absent KEY`: the key must not exist at the end of the run.
-func parseExpectAbsent(r *parser) (expectation, error) {
-	key, err := r.NonEmpty("a key")
-	return expectation{kv.Quote(key), checkFinalValue(key, nil)}, err
+func parseExpectAbsent(r *parser) expectation {
+	key := r.nonEmpty("a key")
+	return expectation{kv.Quote(key), checkFinalValue(key, nil)}
 }
 
 // checkFinalValue returns a check that key ends up with the value want or, if that is nil, doesn't exist.

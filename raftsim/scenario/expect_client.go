@@ -25,10 +25,10 @@ func (s *Scenario) findWorkload[W any](predicate func(*W) bool) *W {
 }
 
 // parseExpectIncrements reads the rest of `expect increments KEY`: no increment of that counter is lost or duplicated.
-func parseExpectIncrements(r *parser) (expectation, error) {
-	key, err := r.NonEmpty("the counter's key")
-	if err == nil && r.sc.findWorkload(func(w *workload.CASCounter) bool { return w.Key == key }) == nil {
-		err = fmt.Errorf("no client increments %s", syntax.Quote(key))
+func parseExpectIncrements(r *parser) expectation {
+	key := r.nonEmpty("the counter's key")
+	if r.sc.findWorkload(func(w *workload.CASCounter) bool { return w.Key == key }) == nil {
+		r.failf("no client increments %s", syntax.Quote(key))
 	}
 	return expectation{kv.Quote(key), func(run *Result) finding {
 		if !run.World.Inspector().IsStoreCurrent() {
@@ -39,7 +39,7 @@ func parseExpectIncrements(r *parser) (expectation, error) {
 			return notChecked("no increment succeeded")
 		}
 		return found(counter.formatSum(), counter.addsUp())
-	}}, err
+	}}
 }
 
 // addsUp reports whether the counter's final value is the number of increments that took effect, acknowledged or not.
@@ -49,11 +49,11 @@ func (c Counter) addsUp() bool {
 }
 
 // parseExpectBank reads the rest of `expect bank PREFIX`: every read of all accounts must find the initial total.
-func parseExpectBank(r *parser) (expectation, error) {
-	prefix, err := r.NonEmpty("the prefix of the accounts")
+func parseExpectBank(r *parser) expectation {
+	prefix := r.nonEmpty("the prefix of the accounts")
 	bank := r.sc.findWorkload(func(w *workload.Bank) bool { return w.Prefix == prefix })
-	if err == nil && bank == nil {
-		err = fmt.Errorf("no bank client uses the prefix %s", syntax.Quote(prefix))
+	if bank == nil {
+		r.failf("no bank client uses the prefix %s", syntax.Quote(prefix))
 	}
 
 	return expectation{kv.Quote(prefix), func(run *Result) finding {
@@ -65,28 +65,25 @@ func parseExpectBank(r *parser) (expectation, error) {
 			return notChecked("no read found the accounts")
 		}
 		return found(fmt.Sprintf("every read finds a total of %d", int64(bank.Accounts)*bank.Balance), true)
-	}}, err
+	}}
 }
 
 // parseExpectStaleWrites reads the rest of `expect stale-writes LOCK RANGE`: how many writes by former holders succeed.
-func parseExpectStaleWrites(r *parser) (expectation, error) {
-	key, err := r.NonEmpty("the lock's key")
-	if err != nil {
-		return expectation{}, err
-	}
+func parseExpectStaleWrites(r *parser) expectation {
+	key := r.nonEmpty("the lock's key")
 	lock := r.sc.findWorkload(func(w *workload.Lock) bool { return w.Key == key })
 	if lock == nil {
-		return expectation{}, fmt.Errorf("no client takes the lock %s", syntax.Quote(key))
+		r.failf("no client takes the lock %s", syntax.Quote(key))
 	}
 
-	want, err := r.countRange()
+	want := r.countRange()
 	return expectation{kv.Quote(key) + " " + want.String(), func(run *Result) finding {
 		if !lock.HasFormerHolder(run.World) {
 			return notChecked("the lock was acquired at most once")
 		}
 		n := len(run.staleWrites(key))
 		return found(strconv.Itoa(n), want.contains(n))
-	}}, err
+	}}
 }
 
 // expectResponse is the assertion `expect response CLIENT COMMAND RESPONSE…`. It lists one expected response for each
@@ -102,34 +99,28 @@ const (
 	outcomeUnknown = "unknown"
 )
 
-func parseExpectResponse(r *parser) (expectation, error) {
-	client, err := r.clientName()
-	if err != nil {
-		return expectation{}, err
-	}
-	request, err := r.parseWord("a command in quotes, such as 'get k'", parseQuotedCommand)
-	if err != nil {
-		return expectation{}, err
-	}
-
-	e := expectResponse{client: client, command: kv.Command(request)}
+func parseExpectResponse(r *parser) expectation {
+	e := expectResponse{client: r.clientName()}
+	e.command = r.parseWord("a command in quotes, such as 'get k'", parseQuotedCommand)
 	for len(e.responses) == 0 || !r.Done() {
-		response, err := r.NonEmpty("a response in quotes, or " + outcomeRefused + ", or " + outcomeUnknown)
-		if err != nil {
-			return expectation{}, err
-		}
+		response := r.nonEmpty("a response in quotes, or " + outcomeRefused + ", or " + outcomeUnknown)
 		e.responses = append(e.responses, response)
 	}
-	return expectation{joinWords(client, kv.Quote(e.command), quoteWords(e.responses...)), e.check}, nil
+	return expectation{joinWords(e.client, kv.Quote(e.command), quoteWords(e.responses...)), e.check}
 }
 
-// parseQuotedCommand parses a command that is given as a single quoted word. Its error points out missing quotes.
-func parseQuotedCommand(text string) (kv.Request, error) {
+// parseQuotedCommand returns the canonical form of a command that is given as a single quoted word. Its error points
+// out missing quotes.
+func parseQuotedCommand(text string) (string, error) {
 	request, err := etcdctl.ParseRequest(text)
-	if err != nil && !strings.Contains(text, " ") {
+	if err == nil {
+		return kv.Command(request), nil
+	}
+
+	if !strings.Contains(text, " ") {
 		err = fmt.Errorf("%w; put the command and its arguments in quotes, such as 'get k'", err)
 	}
-	return request, err
+	return "", err
 }
 
 // check reports whether e.client received e.responses, in order, for its executions of e.command.

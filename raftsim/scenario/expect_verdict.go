@@ -31,11 +31,11 @@ func (s *Scenario) ExpectsOtherVerdict() bool {
 }
 
 // parseExpectVerdict reads the rest of `expect verdict VERDICT`; see Result.VerdictName.
-func parseExpectVerdict(r *parser) (expectation, error) {
-	want, err := r.Choice("verdict", verdicts...)
+func parseExpectVerdict(r *parser) expectation {
+	want := r.choice("verdict", verdicts...)
 	return expectation{want, func(run *Result) finding {
 		return run.checkVerdict(want)
-	}}, err
+	}}
 }
 
 func (r *Result) checkVerdict(want string) finding {
@@ -75,11 +75,11 @@ var guaranteeNames = func() (names []string) {
 }()
 
 // parseExpectHolds reads the rest of `expect holds PROPERTY`. A property that was never tested counts as not met.
-func parseExpectHolds(r *parser) (expectation, error) {
-	property, err := r.Choice("property", propertyNames()...)
+func parseExpectHolds(r *parser) expectation {
+	property := r.choice("property", propertyNames()...)
 	return expectation{property, func(run *Result) finding {
 		return run.checkProperty(property)
-	}}, err
+	}}
 }
 
 // checkProperty returns whether the named property has held in the run.
@@ -121,15 +121,15 @@ func (r *Result) whyUnchecked(name string) string {
 }
 
 // parseExpectViolated reads the rest of `expect violated PROPERTY`.
-func parseExpectViolated(r *parser) (expectation, error) {
-	property, err := r.Choice("property", propertyNames()...)
+func parseExpectViolated(r *parser) expectation {
+	property := r.choice("property", propertyNames()...)
 	return expectation{property, func(run *Result) finding {
 		f := run.checkProperty(property)
 		if f.result == linearize.NotChecked {
 			return f
 		}
 		return found(f.actual, f.result == linearize.Violated)
-	}}, err
+	}}
 }
 
 // findGuarantee returns the result for the named client-visible guarantee, such as Fencing, or nil if there is no such

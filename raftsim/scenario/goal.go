@@ -1,8 +1,6 @@
 package scenario
 
 import (
-	"errors"
-	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -114,55 +112,39 @@ const (
 )
 
 // parseGoal reads the rest of `goal TEXT [then] STEP then STEP …`: a lesson's task, and what completes it.
-func parseGoal(r *parser) (string, error) {
-	text, err := r.NonEmpty("a description in quotes")
-	if err != nil {
-		return "", err
-	}
-
-	g := Goal{Text: text, continues: r.Accept("then")}
+func parseGoal(r *parser) string {
+	g := Goal{Text: r.nonEmpty("a description in quotes"), continues: r.Accept("then")}
 	for more := true; more; more = r.Accept("then") {
-		step, err := parseGoalStep(r)
-		if err != nil {
-			return "", err
+		g.steps = append(g.steps, parseGoalStep(r))
+		if len(g.steps) > maxGoalSteps {
+			r.failf("too many steps: expected at most %d", maxGoalSteps)
 		}
-		if len(g.steps) == maxGoalSteps {
-			return "", fmt.Errorf("too many steps: expected at most %d", maxGoalSteps)
-		}
-		g.steps = append(g.steps, step)
 	}
 
 	if len(r.sc.goals) == maxGoals {
-		return "", fmt.Errorf("too many goals: expected at most %d", maxGoals)
+		r.failf("too many goals: expected at most %d", maxGoals)
 	}
 	if g.continues && len(r.sc.goals) == 0 {
-		return "", errors.New(`there is no goal before it: remove the first "then"`)
+		r.failf(`there is no goal before it: remove the first "then"`)
 	}
+
 	r.sc.goals = append(r.sc.goals, g)
-	return strings.TrimPrefix(g.String(), "goal "), nil
+	return strings.TrimPrefix(g.String(), "goal ")
 }
 
 // parseGoalStep reads `EVENT … [times N]` or `is CONDITION and CONDITION … [for TIME]`.
-func parseGoalStep(r *parser) (s goalStep, err error) {
+func parseGoalStep(r *parser) (s goalStep) {
 	if !r.Accept("is") {
-		if s.event, err = parsePattern(r); err == nil {
-			s.times, err = parseTimes(r)
-		}
-		return s, err
+		return goalStep{event: parsePattern(r), times: parseTimes(r)}
 	}
 
 	for more := true; more; more = r.Accept("and") {
-		c, err := parseCondition(r)
-		if err != nil {
-			return s, fmt.Errorf("is: %w", err)
-		}
-		s.state = append(s.state, c)
+		s.state = append(s.state, r.within("is", parseCondition))
 	}
-
 	if r.Accept("for") {
-		s.minDuration, err = r.parseWord("a duration such as 500ms", unit.ParsePositiveTime)
+		s.minDuration = r.parseWord("a duration such as 500ms", unit.ParsePositiveTime)
 	}
-	return s, err
+	return s
 }
 
 // canonicalText returns the step in the syntax of a `goal` statement.
@@ -197,14 +179,17 @@ func (g *Goal) Steps() string {
 }
 
 // parseHintStatement reads the rest of `hint TEXT`, which adds a hint to the preceding `goal` line.
-func parseHintStatement(r *parser) (string, error) {
+func parseHintStatement(r *parser) string {
 	text, err := r.NonEmpty("a sentence in quotes")
 	g := r.sc.lastGoal()
-	if g == nil {
-		return "", errors.New("there is no goal before it: put each hint after its goal")
+	if g == nil { // this matters more than err
+		r.failf("there is no goal before it: put each hint after its goal")
+		return ""
 	}
+
+	r.check(err)
 	g.Hints = append(g.Hints, text)
-	return kv.Quote(text), err
+	return kv.Quote(text)
 }
 
 // lastGoal returns the lesson task of the most recently parsed `goal` line, or nil if there is none.
@@ -295,25 +280,23 @@ type Offer struct {
 const maxOffers = 20
 
 // parseOfferStatement reads the rest of `offer TEXT ACTION`, which helps to reach the preceding `goal`.
-func parseOfferStatement(r *parser) (string, error) {
-	text, err := r.NonEmpty("a button label in quotes")
-	if err != nil {
-		return "", err
-	}
-	d, err := r.action()
+func parseOfferStatement(r *parser) string {
+	text := r.nonEmpty("a button label in quotes")
+	d := r.action()
 
 	g := r.sc.lastGoal()
-	switch {
-	case err != nil:
-		return "", err
-	case g == nil:
-		return "", errors.New("there is no goal before it: put each offer after its goal")
-	case len(g.Offers) == maxOffers:
-		return "", fmt.Errorf("too many offers: expected at most %d for a goal", maxOffers)
+	if g == nil {
+		r.failf("there is no goal before it: put each offer after its goal")
+	} else if len(g.Offers) == maxOffers {
+		r.failf("too many offers: expected at most %d for a goal", maxOffers)
+	}
+	if r.err != nil {
+		return ""
 	}
 
+	r.check(action.Validate(offerScope{r.sc.scope, d.action}, d.action))
 	g.Offers = append(g.Offers, Offer{text, d.action, d.canonicalText()})
-	return kv.Quote(text) + " " + d.canonicalText(), action.Validate(offerScope{r.sc.scope, d.action}, d.action)
+	return kv.Quote(text) + " " + d.canonicalText()
 }
 
 // offerScope is what an offer may refer to: all that the schedule may, and the members that the offer itself adds.

@@ -1,7 +1,6 @@
 package scenario
 
 import (
-	"fmt"
 	"slices"
 
 	"github.com/castaway-kv/castaway/internal/syntax"
@@ -45,19 +44,19 @@ var lessonStatements = []keywordParser[string]{
 }
 
 // parseSayStatement reads the TEXT of `at TIME say TEXT`, a caption to show during playback.
-func parseSayStatement(r *parser) (string, error) {
-	text, err := r.NonEmpty("a sentence in quotes")
+func parseSayStatement(r *parser) string {
+	text := r.nonEmpty("a sentence in quotes")
 	r.sc.lesson.captions = append(r.sc.lesson.captions, Caption{r.line.at, text})
-	return kv.Quote(text), err
+	return kv.Quote(text)
 }
 
 // parseMarkStatement reads the NAME of `at TIME mark NAME`, which bookmarks a point in the run.
-func parseMarkStatement(r *parser) (string, error) {
-	name, err := r.NonEmpty("a name for the moment")
+func parseMarkStatement(r *parser) string {
+	name := r.nonEmpty("a name for the moment")
 	if at, exists := r.sc.lesson.markTimes[name]; exists {
-		return "", fmt.Errorf("there is already a mark %s at %v", syntax.Quote(name), at)
+		r.failf("there is already a mark %s at %v", syntax.Quote(name), at)
 	}
 	r.sc.lesson.markTimes[name] = r.line.at
 	r.sc.lesson.marks = append(r.sc.lesson.marks, Mark{r.line.at, name})
-	return kv.Quote(name), err
+	return kv.Quote(name)
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/castaway-kv/castaway/internal/english"
 	"github.com/castaway-kv/castaway/internal/syntax"
+	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim/action"
 )
 
@@ -31,33 +32,32 @@ func parseMemberID(text string) (action.Target, error) {
 }
 
 // member reads the name of one of the scenario's members, such as S1, or the word `leader`.
-func (r *parser) member() (action.Target, error) { return r.parseWord("a member", r.sc.parseMember) }
+func (r *parser) member() action.Target { return r.parseWord("a member", r.sc.parseMember) }
 
 // members reads one or more distinct member names, up to the end of the line or one of stopWords.
-func (r *parser) members(stopWords ...string) ([]action.Target, error) {
-	var list []action.Target
+func (r *parser) members(stopWords ...string) (list []action.Target) {
 	for len(list) == 0 || (!r.Done() && !slices.Contains(stopWords, r.Peek())) {
-		t, err := r.memberOrSuggest("a member", stopWords)
-		if err == nil && slices.Contains(list, t) {
-			err = fmt.Errorf("%v is named twice", t)
-		}
-		if err != nil {
-			return nil, err
-		}
+		t := r.memberOrSuggest("a member", stopWords)
+		r.checkNotNamed(t, list)
 		list = append(list, t)
 	}
-	return list, nil
+	return list
+}
+
+// checkNotNamed fails if t is among the members that the action has named before.
+func (r *parser) checkNotNamed(t action.Target, earlier []action.Target) {
+	if slices.Contains(earlier, t) {
+		r.failf("%v is named twice", t)
+	}
 }
 
 // numberedMember reads a member name such as S1. Unlike parser.member, it rejects the word `leader`.
-func (r *parser) numberedMember() (action.Target, error) {
-	return r.parseWord("a member", func(text string) (action.Target, error) {
-		t, err := r.sc.parseMember(text)
-		if err == nil && t == action.Leader {
-			err = fmt.Errorf("expected a member's name such as S1, found %s", syntax.Quote(text))
-		}
-		return t, err
-	})
+func (r *parser) numberedMember() raft.ID {
+	t := r.member()
+	if t == action.Leader {
+		r.failf("expected a member's name such as S1, found %s", syntax.Quote(t.String()))
+	}
+	return raft.ID(t)
 }
 
 // parseMember parses text as the name of a member of s, such as S1, or as the word `leader`.
@@ -91,49 +91,39 @@ func (s *Scenario) memberNames() []string {
 }
 
 // groups reads the two sides of a network fault, up to one of stopWords: `A…`, `A… | B…` or one-way `A… > B…`.
-func (r *parser) groups(stopWords ...string) (a, b []action.Target, oneWay bool, err error) {
+func (r *parser) groups(stopWords ...string) (a, b []action.Target, oneWay bool) {
 	group := &a
 	sides := 1
+
 	// A quoted (Literal) word is never a stop word.
 	for !r.Done() && (r.Remaining()[0].Literal || !slices.Contains(stopWords, r.Peek())) {
 		if r.Peek() == "|" || r.Peek() == ">" {
-			sign, _ := r.Next("")
+			oneWay = r.word("") == ">"
 			group = &b
 			sides++
-			oneWay = sign == ">"
 			continue
 		}
 
-		member, err := r.memberOrSuggest("a member", stopWords)
-		if err != nil {
-			return nil, nil, false, err
-		}
-		if slices.Contains(a, member) || slices.Contains(b, member) {
-			return nil, nil, false, fmt.Errorf("%v is named twice", member)
-		}
+		member := r.memberOrSuggest("a member", stopWords)
+		r.checkNotNamed(member, slices.Concat(a, b))
 		*group = append(*group, member)
 	}
 
 	if sides > 2 || (sides == 2 && (a == nil || b == nil)) {
-		return nil, nil, false, fmt.Errorf("expected members on both sides of one | or >, such as S1 S2 | S3 S4 S5")
+		r.failf("expected members on both sides of one | or >, such as S1 S2 | S3 S4 S5")
 	}
-	return a, b, oneWay, nil
+	return a, b, oneWay
 }
 
 // memberOrSuggest reads a member name. If the word looks like a misspelling of one of otherKeywords, the error
 // suggests that keyword. errorHint describes the word if it is missing.
-func (r *parser) memberOrSuggest(errorHint string, otherKeywords []string) (action.Target, error) {
-	text, err := r.Next(errorHint)
-	if err != nil {
-		return 0, err
-	}
+func (r *parser) memberOrSuggest(errorHint string, otherKeywords []string) action.Target {
+	text := r.word(errorHint)
 	member, err := r.sc.parseMember(text)
-	if err == nil {
-		return member, nil
+	if err != nil {
+		if near := syntax.Nearest(text, otherKeywords); near != "" && syntax.Nearest(text, r.sc.memberNames()) == "" {
+			err = fmt.Errorf("unknown word %s: did you mean %q?", syntax.Quote(text), near)
+		}
 	}
-
-	if near := syntax.Nearest(text, otherKeywords); near != "" && syntax.Nearest(text, r.sc.memberNames()) == "" {
-		return 0, fmt.Errorf("unknown word %s: did you mean %q?", syntax.Quote(text), near)
-	}
-	return member, err
+	return r.checked(member, err)
 }

@@ -28,60 +28,6 @@ const versionLine = "castaway 1"
 // Error is an error in a scenario's text. Its fields Line and Column count from 1, and Text is the message.
 type Error = syntax.Error
 
-// parser reads the words of one statement, and resolves member and client names.
-type parser struct {
-	syntax.Reader
-	// sc is the scenario, as far as it has been parsed.
-	sc *Scenario
-	// line is the line being parsed, or nil for an action on its own.
-	line *line
-	// depth counts the `when EVENT ACTION` clauses that enclose the action being parsed.
-	depth int
-}
-
-// newParser returns a parser for words, a statement of sc. end is the byte offset at which the statement ends.
-func newParser(sc *Scenario, words []syntax.Word, end int) *parser {
-	return &parser{Reader: syntax.NewReader(words, end), sc: sc}
-}
-
-// parseWord converts the next word with parse. If there is none, the error says "expected " + errorHint.
-func (r *parser) parseWord[T any](errorHint string, parse func(string) (T, error)) (T, error) {
-	text, err := r.Next(errorHint)
-	if err != nil {
-		var none T
-		return none, err
-	}
-	return parse(text)
-}
-
-// keywordParser pairs a keyword with the parser of the words that follow it.
-type keywordParser[T any] struct {
-	keyword string
-	parse   func(*parser) (T, error)
-}
-
-func keywordsOf[T any](table []keywordParser[T]) []string {
-	return lists.Map(table, func(k keywordParser[T]) string { return k.keyword })
-}
-
-// parseEnum reads the name of one of values. kind describes it in errors.
-func (r *parser) parseEnum[T fmt.Stringer](kind string, values []T) (value T, err error) {
-	names := syntax.Names(values)
-	name, err := r.Choice(kind, names...)
-	if err != nil {
-		return value, err
-	}
-	return values[slices.Index(names, name)], nil
-}
-
-// inKeyword prefixes err, unless it is nil, with the keyword in whose arguments it occurred.
-func inKeyword(keyword string, err error) error {
-	if err == nil {
-		return nil
-	}
-	return fmt.Errorf("%s: %w", keyword, err)
-}
-
 // joinWords joins words with blanks. The last one may be empty.
 func joinWords(words ...string) string { return strings.TrimSuffix(strings.Join(words, " "), " ") }
 
@@ -93,7 +39,7 @@ type statementKind struct {
 	keyword string
 	// parse reads the words after the keyword, applies them to the scenario, and returns them in canonical form. It
 	// can rely on statements from earlier parsing passes. After an error, the scenario is unusable.
-	parse func(*parser) (string, error)
+	parse func(*parser) string
 	// repeatable is set if the statement can appear more than once.
 	repeatable bool
 	// phase is the parsing pass that handles this kind. Several passes let a line refer to a later line.
@@ -252,8 +198,8 @@ func splitLine(text string, first bool) (line, error) {
 	}
 
 	l.args = words[1:]
-	if l.kind, err = findStatementKind(words[0].Text); err != nil {
-		return l, syntax.ErrorAt(words[0].Offset, explainTypography(err, text, words))
+	if l.kind = findStatementKind(words[0].Text); l.kind == nil {
+		return l, syntax.ErrorAt(words[0].Offset, explainTypography(unknownKeyword(words[0].Text), text, words))
 	}
 	return l, nil
 }
@@ -273,15 +219,17 @@ func checkLanguageVersion(words []syntax.Word) error {
 	return fmt.Errorf("the first line must be %q, found %s", versionLine, syntax.Quote(found))
 }
 
-// findStatementKind returns the kind of statement that begins with a keyword.
-func findStatementKind(keyword string) (*statementKind, error) {
+// findStatementKind returns the kind of statement that begins with a keyword, or nil if there is none.
+func findStatementKind(keyword string) *statementKind {
 	for i := range statementKinds {
 		if statementKinds[i].keyword == keyword {
-			return &statementKinds[i], nil
+			return &statementKinds[i]
 		}
 	}
-	return nil, syntax.UnknownWord("word", keyword, statementKeywords())
+	return nil
 }
+
+func unknownKeyword(word string) error { return syntax.UnknownWord("word", word, statementKeywords()) }
 
 func statementKeywords() []string {
 	return lists.Map(statementKinds, func(x statementKind) string { return x.keyword })
@@ -308,8 +256,7 @@ func (s *Scenario) build() error {
 		return s.locateConfigError(err)
 	}
 	if err := s.checkValueSizes(); err != nil {
-		isRun := func(l line) bool { return l.kind != nil && l.kind.keyword == "run" }
-		return s.errorInLine(slices.IndexFunc(s.lines, isRun), 0, err)
+		return s.errorInLine(s.findLine("run"), 0, err)
 	}
 	return nil
 }
@@ -339,16 +286,12 @@ func (s *Scenario) locateConfigError(err error) error {
 func (s *Scenario) parseStatement(i int) error {
 	l := &s.lines[i]
 	end := len(strings.TrimRight(strings.TrimSuffix(l.text, l.comment), "\r\n\t "))
-	r := newParser(s, l.args, end)
-	r.line = l
+	r := &parser{Reader: syntax.NewReader(l.args, end), sc: s, line: l}
 
-	var err error
-	if l.canonicalArgs, err = l.kind.parse(r); err == nil {
-		err = r.ExpectEnd()
-	}
-	if err != nil {
-		err = explainTypography(err, l.text, l.args)
-		return s.errorInLine(i, r.Offset(), fmt.Errorf("%s: %w", l.kind.keyword, err))
+	l.canonicalArgs = l.kind.parse(r)
+	r.check(r.ExpectEnd())
+	if r.err != nil {
+		return s.errorInLine(i, r.Offset(), inKeyword(l.kind.keyword, explainTypography(r.err, l.text, l.args)))
 	}
 	return nil
 }

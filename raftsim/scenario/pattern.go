@@ -24,41 +24,33 @@ const (
 var requestKinds = slices.DeleteFunc(etcdctl.Commands(), func(c string) bool { return c == "compact" || c == "watch" })
 
 // parsePattern reads an event name and optional filters: `at MEMBER`, `by CLIENT`, `of MESSAGE|COMMAND`, `on KEY`.
-func parsePattern(r *parser) (p action.Pattern, err error) {
-	if p.Event, err = r.Choice("event", trace.EventNames()...); err != nil {
-		return p, err
-	}
+func parsePattern(r *parser) action.Pattern {
+	p := action.Pattern{Event: r.choice("event", trace.EventNames()...)}
 
 	// Filters can come in any order, but each only once.
 	for {
 		switch {
 		case p.Member == 0 && r.Accept(atMember):
-			var t action.Target
-			t, err = r.numberedMember()
-			p.Member = raft.ID(t)
+			p.Member = r.numberedMember()
 		case p.Client == "" && r.Accept(byClient):
-			p.Client, err = r.clientName()
+			p.Client = r.clientName()
 		case p.Of == "" && r.Accept(ofKind):
 			kinds := slices.Concat(syntax.Names(raft.MessageKinds()), requestKinds, []string{trace.AnyWrite})
-			p.Of, err = r.Choice("message or command", kinds...)
+			p.Of = r.choice("message or command", kinds...)
 		case p.On == "" && r.Accept(onKey):
-			p.On, err = r.NonEmpty("a key")
+			p.On = r.nonEmpty("a key")
 		default:
-			return p, nil
-		}
-		if err != nil {
-			return p, err
+			return p
 		}
 	}
 }
 
 // parseTimes reads an optional `times N` clause and returns N, which defaults to 1.
-func parseTimes(r *parser) (int, error) {
+func parseTimes(r *parser) int {
 	if !r.Accept("times") {
-		return 1, nil
+		return 1
 	}
-	n, err := r.Int("a count", 1, maxNumber)
-	return int(n), err
+	return int(r.number("a count", 1, maxNumber))
 }
 
 // countRange is an inclusive range of counts.
@@ -93,6 +85,6 @@ func (a countRange) String() string {
 func (a countRange) contains(n int) bool { return a.min <= n && n <= a.max }
 
 // countRange reads a count or a range of counts, such as `2`, `1..3` or `2..`.
-func (r *parser) countRange() (countRange, error) {
+func (r *parser) countRange() countRange {
 	return r.parseWord("how many, such as 2, 1..3, or 2..", parseCountRange)
 }

@@ -48,9 +48,11 @@ type Scenario struct {
 }
 
 // String returns the scenario's source text byte for byte, including comments and spacing.
-func (s *Scenario) String() string {
+func (s *Scenario) String() string { return joinLines(s.lines) }
+
+func joinLines(lines []line) string {
 	var text strings.Builder
-	for _, l := range s.lines {
+	for _, l := range lines {
 		text.WriteString(l.text)
 	}
 	return text.String()

@@ -7,7 +7,6 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/internal/syntax"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raftsim/unit"
@@ -18,16 +17,19 @@ import (
 type setting struct {
 	name string
 	// parse reads and stores the value, and returns its canonical text.
-	parse func(*parser) (string, error)
+	parse func(*parser) string
 	// current returns the stored value, and its canonical text.
 	current func() (any, string)
 }
 
+// String returns the name, so that a list of settings can serve as a list of valid words.
+func (s setting) String() string { return s.name }
+
 // newSetting returns a setting that stores the result of read in field.
-func newSetting[T comparable](name string, read func(*parser) (T, error), format func(T) string, field *T) setting {
-	parse := func(r *parser) (text string, err error) {
-		*field, err = read(r)
-		return format(*field), err
+func newSetting[T comparable](name string, read func(*parser) T, format func(T) string, field *T) setting {
+	parse := func(r *parser) string {
+		*field = read(r)
+		return format(*field)
 	}
 	return setting{name, parse, func() (any, string) { return *field, format(*field) }}
 }
@@ -36,7 +38,7 @@ func newSetting[T comparable](name string, read func(*parser) (T, error), format
 func wordSetting[T comparable](
 	name, errorHint string, parse func(string) (T, error), format func(T) string, field *T,
 ) setting {
-	return newSetting(name, func(r *parser) (T, error) { return r.parseWord(errorHint, parse) }, format, field)
+	return newSetting(name, func(r *parser) T { return r.parseWord(errorHint, parse) }, format, field)
 }
 
 func rangeSetting(name string, field *unit.Range) setting {
@@ -74,38 +76,29 @@ func ttlSetting(name string, field *kv.TTL) setting {
 
 // flagSetting returns a setting that takes no value: its name alone sets field to true.
 func flagSetting(name string, field *bool) setting {
-	return newSetting(name, func(*parser) (bool, error) { return true, nil }, func(bool) string { return "" }, field)
-}
-
-func settingNames(settings []setting) []string {
-	return lists.Map(settings, func(x setting) string { return x.name })
+	return newSetting(name, func(*parser) bool { return true }, func(bool) string { return "" }, field)
 }
 
 // parseSettings is like readSettings, but returns one text.
-func parseSettings(r *parser, kind string, settings []setting) (string, error) {
-	read, err := readSettings(r, kind, settings)
-	return strings.TrimSpace(parts{settings: read}.String()), err
+func parseSettings(r *parser, settings []setting) string {
+	return strings.TrimSpace(parts{settings: readSettings(r, "setting", settings)}.String())
 }
 
 // readSettings reads the rest of the line as settings, each at most once. kind is what errors call a setting.
-func readSettings(r *parser, kind string, settings []setting) (read []namedText, _ error) {
-	names := settingNames(settings)
+func readSettings(r *parser, kind string, settings []setting) (read []namedText) {
 	for !r.Done() {
-		name, err := r.Choice(kind, names...)
-		if err != nil {
-			return nil, err
-		}
-		if slices.ContainsFunc(read, func(s namedText) bool { return s.name == name }) {
-			return nil, fmt.Errorf("%s is given twice", name)
-		}
-
-		value, err := settings[slices.Index(names, name)].parse(r)
-		if err != nil {
-			return nil, inKeyword(name, err)
-		}
-		read = append(read, namedText{name, joinWords(name, value)})
+		s := r.parseEnum(kind, settings)
+		r.checkNotGiven(s.name, read)
+		read = append(read, namedText{s.name, joinWords(s.name, r.within(s.name, s.parse))})
 	}
-	return read, nil
+	return read
+}
+
+// checkNotGiven fails if the named setting is among the earlier ones of the line.
+func (r *parser) checkNotGiven(name string, earlier []namedText) {
+	if slices.ContainsFunc(earlier, func(s namedText) bool { return s.name == name }) {
+		r.failf("%s is given twice", name)
+	}
 }
 
 // formatChanged formats the settings whose values differ from those at the same index of defaults.

@@ -31,21 +31,17 @@ type Variant struct {
 }
 
 // parseVariantStatement reads the NAME of `variant NAME`.
-func parseVariantStatement(r *parser) (string, error) {
-	name, err := r.NonEmpty("a name in quotes")
-	return kv.Quote(name), err
-}
+func parseVariantStatement(r *parser) string { return kv.Quote(r.nonEmpty("a name in quotes")) }
 
 // parseWithStatement reads the CHANGE of `with CHANGE`. Only [Scenario.Variants] can tell whether it is valid.
-func parseWithStatement(r *parser) (text string, err error) {
-	for _, err = r.Next("a statement"); !r.Done(); {
-		_, err = r.Next("")
+func parseWithStatement(r *parser) string {
+	r.skipRest("a statement")
+	if r.err != nil {
+		return ""
 	}
-	if err != nil {
-		return "", err
-	}
-	text = strings.TrimRight(r.line.text[r.line.args[0].Offset:], "\r\n")
-	return strings.TrimRight(strings.TrimSuffix(text, r.line.comment), " \t"), nil
+
+	text := strings.TrimRight(r.line.text[r.line.args[0].Offset:], "\r\n")
+	return strings.TrimRight(strings.TrimSuffix(text, r.line.comment), " \t")
 }
 
 // Variants returns a scenario for each `variant` statement or, if there are none, s itself under the name "". The error
@@ -134,11 +130,7 @@ func (l draftLine) beginsWith(words ...string) bool {
 // kind returns the kind of the line's statement, or nil if it has none.
 func (l draftLine) kind() *statementKind {
 	keyword, _ := cutField(cmp.Or(l.canonical, l.text))
-	i := slices.IndexFunc(statementKinds, func(k statementKind) bool { return k.keyword == keyword })
-	if i < 0 {
-		return nil
-	}
-	return &statementKinds[i]
+	return findStatementKind(keyword)
 }
 
 // TimeOf returns the time of a line that begins with `at TIME`, and -1 for any other. It's meant for text that's too
@@ -204,11 +196,11 @@ func applyChange(draft []draftLine, change draftLine) ([]draftLine, error) {
 		return slices.DeleteFunc(draft, matches), nil
 	}
 
-	kind, err := findStatementKind(words[0])
+	kind := findStatementKind(words[0])
 	hasSameKeyword := func(l draftLine) bool { return l.beginsWith(words[0]) }
 	switch {
-	case err != nil:
-		return nil, err
+	case kind == nil:
+		return nil, unknownKeyword(words[0])
 	case kind.keyword == "variant" || kind.keyword == "with":
 		return nil, errors.New("a variant can't have variants")
 	case !kind.repeatable && slices.ContainsFunc(draft, hasSameKeyword):

@@ -16,16 +16,16 @@ import (
 // vocabulary returns every keyword of the language, except for property names.
 func vocabulary() []string {
 	words := slices.Concat(
-		statementKeywords(), timedKeywords, etcdctl.Commands(), workloadNames(), keywordsOf(expectations), keywordsOf(conditions), trace.EventNames(), diskFaults,
+		statementKeywords(), timedKeywords, etcdctl.Commands(), workloadNames(), syntax.Names(expectations), syntax.Names(conditions), trace.EventNames(), diskFaults,
 		syntax.Names(latencyShapes)[1:],
 		syntax.Names(raft.MessageKinds()), syntax.Names(random.Purposes()), verdicts,
 	)
 	for _, keyword := range []string{"timing", "clocks", "disk", "snapshots", "network"} {
-		words = append(words, settingNames(clusterSettings(keyword, &raftsim.Config{}))...)
+		words = append(words, syntax.Names(clusterSettings(keyword, &raftsim.Config{}))...)
 	}
 
 	for i := range workloads {
-		words = append(words, settingNames(clientSettings(new(workloads[i].newClient([]string{"a", "b"}))))...)
+		words = append(words, syntax.Names(clientSettings(new(workloads[i].newClient([]string{"a", "b"}))))...)
 	}
 	for _, o := range ruleOptions(&raft.Options{}) {
 		words = append(words, o.name)
