@@ -23,6 +23,10 @@ var ErrConnectionRefused = errors.New("connection refused")
 
 // client is the runtime state of a simulated client: its workload, current operation, connections and watch.
 type client struct {
+	// index is the client's position in Config.Clients, and name its name there.
+	index int
+	name  string
+
 	// workload generates the client's requests. It is nil if the client has none, or once the workload has finished.
 	workload Workload
 	source   turnSource
@@ -103,21 +107,24 @@ func finishReads(response kv.Response, err error) (kv.Response, error) {
 
 // newClient returns the initial state of Config.Clients[i], and schedules its first request or watch.
 func (w *World) newClient(i int) client {
-	c := client{op: -1, lastOp: -1, lockHold: -1, timer: stoppedTimer, source: turnSource{rng: w.rng}}
 	config := &w.config.Clients[i]
+	c := client{
+		index: i, name: config.Name, op: -1, lastOp: -1, lockHold: -1, timer: stoppedTimer,
+		source: turnSource{rng: w.rng},
+	}
 	if config.Manual {
 		return c
 	}
 
-	c.endpoint = raft.ID(1 + w.rng.Choose(c.nextKey(random.Endpoint, i), uint64(w.config.Members)))
+	c.endpoint = raft.ID(1 + w.rng.Choose(c.nextKey(random.Endpoint), uint64(w.config.Members)))
 	if config.Watch != nil {
 		c.watcher = watcher{watch: config.Watch, target: config.Endpoint, next: config.Watch.Start}
-		w.scheduleWatchOpen(i, w.rng.Duration(c.nextKey(random.ThinkTime, i), config.Think))
+		w.scheduleWatchOpen(&c, w.thinkTime(&c))
 		return c
 	}
 
 	c.workload = config.Workload.Clone()
-	w.scheduleTurn(&c, i, 0)
+	w.scheduleTurn(&c, 0)
 	return c
 }
 
@@ -132,11 +139,15 @@ func (c *client) clone() client {
 	return d
 }
 
-// nextKey returns a unique random.Key for the client's next random draw, such as a latency or a think time. i is the
-// client's index in Config.Clients.
-func (c *client) nextKey(purpose random.Purpose, i int) random.Key {
+// nextKey returns a unique random.Key for the client's next random draw, such as a latency or a think time.
+func (c *client) nextKey(purpose random.Purpose) random.Key {
 	c.choices++
-	return random.Key{Purpose: purpose, From: uint16(i), To: uint16(i >> 16), Ordinal: c.choices}
+	return random.Key{Purpose: purpose, From: uint16(c.index), To: uint16(c.index >> 16), Ordinal: c.choices}
+}
+
+// thinkTime draws the client's next pause from Client.Think.
+func (w *World) thinkTime(c *client) unit.Time {
+	return w.rng.Duration(c.nextKey(random.ThinkTime), w.config.Clients[c.index].Think)
 }
 
 // connection returns the client's connection to member, creating it on first use.
@@ -150,9 +161,10 @@ func (c *client) connection(member raft.ID) *connection {
 // sendToMember schedules the arrival of c's message x at member, after a random latency but in FIFO order.
 func (w *World) sendToMember(c *client, member raft.ID, x scheduledEvent) {
 	at := &c.connection(member).lastRequestArrival
-	latency := w.rng.Duration(c.nextKey(random.RequestLatency, x.client), w.config.Network.Latency.Range)
+	latency := w.rng.Duration(c.nextKey(random.RequestLatency), w.config.Network.Latency.Range)
 	*at = max(*at, w.now+latency)
 
+	x.client = c.index
 	x.member = member
 	x.sent = w.now
 	w.queue.add(*at, x)
@@ -162,7 +174,7 @@ func (w *World) sendToMember(c *client, member raft.ID, x scheduledEvent) {
 func (w *World) sendToClient(member raft.ID, x scheduledEvent) {
 	c := &w.clients[x.client]
 	at := &c.connection(member).lastReplyArrival
-	latency := w.rng.Duration(c.nextKey(random.ResponseLatency, x.client), w.config.Network.Latency.Range)
+	latency := w.rng.Duration(c.nextKey(random.ResponseLatency), w.config.Network.Latency.Range)
 	departure := w.departure(w.host(member))
 	*at = max(*at, departure+latency)
 
@@ -174,12 +186,12 @@ func (w *World) sendToClient(member raft.ID, x scheduledEvent) {
 	w.queue.add(*at, x)
 }
 
-// clientIndex returns the index in Config.Clients of the named client, or −1 if there is none.
-func (w *World) clientIndex(name string) int {
+// clientNamed returns the client with a name, or nil if there is none.
+func (w *World) clientNamed(name string) *client {
 	if i, ok := w.clientIndexes[name]; ok {
-		return i
+		return &w.clients[i]
 	}
-	return -1
+	return nil
 }
 
 // memberFor resolves target t to the member that gets client c's next request. If t selects no member, for example
@@ -202,15 +214,14 @@ func (w *World) memberFor(c *client, t action.Target) raft.ID {
 	return 1
 }
 
-// invoke records a new operation of client i in the history, and sends its request to target. fromAction is true if
+// invoke records a new operation of client c in the history, and sends its request to target. fromAction is true if
 // the request comes from an action.Invoke instead of the client's workload.
-func (w *World) invoke(i int, target action.Target, caller auth.Caller, request kv.Request, fromAction bool) {
-	c := &w.clients[i]
-	c.op = w.record.BeginOp(i, w.config.Clients[i].Name, request, w.now)
+func (w *World) invoke(c *client, target action.Target, caller auth.Caller, request kv.Request, fromAction bool) {
+	c.op = w.record.BeginOp(c.index, c.name, request, w.now)
 	c.target = target
 	c.caller = callerOrNil(caller)
 	c.isManual = fromAction
-	w.sendRequest(i, trace.OpInvoked)
+	w.sendRequest(c, trace.OpInvoked)
 }
 
 // callerOrNil returns nil for an anonymous caller, so that most requests need no memory for theirs.
@@ -221,9 +232,8 @@ func callerOrNil(caller auth.Caller) *auth.Caller {
 	return new(caller)
 }
 
-// sendRequest sends client i's current request and starts its timeout. kind is trace.OpInvoked or trace.OpRetried.
-func (w *World) sendRequest(i int, kind trace.Kind) {
-	c := &w.clients[i]
+// sendRequest sends client c's current request and starts its timeout. kind is trace.OpInvoked or trace.OpRetried.
+func (w *World) sendRequest(c *client, kind trace.Kind) {
 	op := w.record.Op(c.op)
 	e := trace.Event{
 		Kind: kind, Client: op.Name, Op: c.op, Request: op.Request, Caller: c.caller, Cause: op.Cause, Err: op.Err,
@@ -238,8 +248,8 @@ func (w *World) sendRequest(i int, kind trace.Kind) {
 	w.emit(e)
 
 	current := newAttempt(c.op, op.Retries)
-	w.sendToMember(c, op.Member, scheduledEvent{kind: doRequest, client: i, number: uint64(current), caller: c.caller})
-	w.setTimer(&c.timer, w.now+w.config.Clients[i].Timeout, scheduledEvent{kind: doTimeout, client: i})
+	w.sendToMember(c, op.Member, scheduledEvent{kind: doRequest, number: uint64(current), caller: c.caller})
+	w.setTimer(&c.timer, w.now+w.config.Clients[c.index].Timeout, scheduledEvent{kind: doTimeout, client: c.index})
 }
 
 // handleClientEvent handles x, a message to a client or one of its timers. If the client is paused, x is postponed.
@@ -252,23 +262,23 @@ func (w *World) handleClientEvent(x scheduledEvent) {
 
 	switch x.kind {
 	case doTurn:
-		w.runTurn(x.client)
+		w.runTurn(c)
 	case doReply:
-		w.receiveReply(x)
+		w.receiveReply(c, x)
 	case doConnectionLost:
 		if w.isAwaiting(x.client, attempt(x.number)) {
-			w.endWithoutResponse(c.op, trace.CauseConnection)
+			w.endWithoutResponse(c, trace.CauseConnection)
 		}
 	case doTimeout:
 		c.timer = stoppedTimer
-		w.endWithoutResponse(c.op, trace.CauseTimeout)
+		w.endWithoutResponse(c, trace.CauseTimeout)
 	case doRetry:
 		c.backingOff = false
-		w.sendRequest(x.client, trace.OpRetried)
+		w.sendRequest(c, trace.OpRetried)
 	case doResume:
-		w.resumeClient(x.client)
+		w.resumeClient(c)
 	default:
-		w.handleWatcherEvent(x)
+		w.handleWatcherEvent(c, x)
 	}
 }
 
@@ -315,6 +325,9 @@ func (w *World) isAwaiting(client int, a attempt) bool {
 	return w.clients[client].op == a.opIndex() && w.record.Op(a.opIndex()).Retries == a.retries()
 }
 
+// currentAttempt identifies the latest try of c's operation in progress.
+func (w *World) currentAttempt(c *client) attempt { return newAttempt(c.op, w.record.Op(c.op).Retries) }
+
 // sendReply sends member's reply r to the client, the simulated operator or the probe that r.Ticket identifies.
 func (w *World) sendReply(member raft.ID, r replica.Reply) {
 	if r.Ticket >= probeTicket {
@@ -346,26 +359,26 @@ func (w *World) breakConnections(id raft.ID) {
 	for i := range w.clients {
 		c := &w.clients[i]
 		// Skip idle clients, and those whose request has yet to reach the member.
-		if c.op < 0 || !c.arrived {
-			continue
-		}
-		if op := w.record.Op(c.op); op.Member == id {
-			current := newAttempt(c.op, op.Retries)
-			w.sendToClient(id, scheduledEvent{kind: doConnectionLost, client: i, number: uint64(current)})
+		if c.op >= 0 && c.arrived && w.record.Op(c.op).Member == id {
+			w.sendToClient(id, w.connectionLost(c))
 		}
 	}
 }
 
-// receiveReply delivers the member's reply in event x to x.client, unless that client has given up or retried.
-func (w *World) receiveReply(x scheduledEvent) {
+// connectionLost returns the event that tells c that its request in flight will get no response.
+func (w *World) connectionLost(c *client) scheduledEvent {
+	return scheduledEvent{kind: doConnectionLost, client: c.index, number: uint64(w.currentAttempt(c))}
+}
+
+// receiveReply delivers the member's reply in event x to client c, unless that client has given up or retried.
+func (w *World) receiveReply(c *client, x scheduledEvent) {
 	if !w.isAwaiting(x.client, attempt(x.number)) {
 		return
 	}
 
-	number := attempt(x.number).opIndex()
-	op := w.record.Op(number)
+	op := w.record.Op(c.op)
 	e := trace.Event{
-		Kind: trace.OpCompleted, Member: x.from, Client: op.Name, Op: number, Request: op.Request, Sent: x.sent,
+		Kind: trace.OpCompleted, Member: x.from, Client: op.Name, Op: c.op, Request: op.Request, Sent: x.sent,
 	}
 
 	op.Outcome = linearize.Completed
@@ -382,7 +395,7 @@ func (w *World) receiveReply(x scheduledEvent) {
 	e.Err = op.Err
 	e.Stale = op.Stale
 	// A manual request comes from an Invoke action, which says how to print the response and what to send next.
-	if c := &w.clients[op.Client]; c.isManual {
+	if c.isManual {
 		e.Manual = true
 		e.Ranged = c.manual.Ranged
 		e.JSON = c.manual.JSON
@@ -390,7 +403,7 @@ func (w *World) receiveReply(x scheduledEvent) {
 		w.queueFollowUps(c, op)
 	}
 
-	w.endAttempt(number, op, e)
+	w.endAttempt(c, op, e)
 }
 
 // queueFollowUps makes client c next send the requests that op's response calls for, such as one disarm request for
@@ -402,21 +415,21 @@ func (w *World) queueFollowUps(c *client, op record.Op) {
 	}
 }
 
-// endWithoutResponse ends the current attempt of operation opIndex with an unknown outcome, such as a timeout.
-func (w *World) endWithoutResponse(opIndex int, cause trace.Cause) {
-	op := w.record.Op(opIndex)
+// endWithoutResponse ends the current attempt of c's operation with an unknown outcome, such as a timeout.
+func (w *World) endWithoutResponse(c *client, cause trace.Cause) {
+	op := w.record.Op(c.op)
 	op.Outcome = linearize.Unknown
 	op.Cause = cause
 	op.Err = nil
-	w.endAttempt(opIndex, op, trace.Event{
-		Kind: trace.OpUnknown, Member: op.Member, Client: op.Name, Op: opIndex, Request: op.Request, Cause: cause,
+
+	w.endAttempt(c, op, trace.Event{
+		Kind: trace.OpUnknown, Member: op.Member, Client: op.Name, Op: c.op, Request: op.Request, Cause: cause,
 	})
 }
 
-// endAttempt finishes one try of client operation op, whose outcome is already set. It either schedules a retry, or
-// records op at opIndex in the history, emits endEvent, and lets the client send its next request.
-func (w *World) endAttempt(opIndex int, op record.Op, endEvent trace.Event) {
-	c := &w.clients[op.Client]
+// endAttempt finishes one try of op, the operation of c, whose outcome is already set. It either schedules a retry, or
+// records op in the history, emits endEvent, and lets the client send its next request.
+func (w *World) endAttempt(c *client, op record.Op, endEvent trace.Event) {
 	c.timer.deadline = never
 	c.arrived = false
 	w.chooseEndpoint(c, op)
@@ -424,37 +437,36 @@ func (w *World) endAttempt(opIndex int, op record.Op, endEvent trace.Event) {
 		w.settle.repeatProbe(w, op.Member)
 	}
 	if w.mayRetry(op) {
-		w.retryLater(opIndex, op)
+		w.retryLater(c, op)
 		return
 	}
 
-	w.record.EndOp(opIndex, &op, w.now)
+	w.record.EndOp(c.op, &op, w.now)
 	w.emit(endEvent)
 
+	c.lastOp = c.op
 	c.op = -1
-	c.lastOp = opIndex
 	// A workload sees only the results of its own requests, not those of Invoke actions.
 	if !c.isManual {
 		c.lastResult = &LastResult{op.Request, op.Called, op.Response, op.Err}
 	}
 	if c.watcher.resyncing {
 		// This was the read with which the client recovers from a compacted watch.
-		w.finishResync(&op)
+		w.finishResync(c, &op)
 	}
 
-	if !w.invokeQueued(op.Client) && c.workload != nil {
+	if !w.invokeQueued(c) && c.workload != nil {
 		minPause := unit.Time(0)
 		if op.Outcome != linearize.Completed {
 			minPause = minBackoff
 		}
-		w.scheduleTurn(c, op.Client, minPause)
+		w.scheduleTurn(c, minPause)
 	}
 }
 
-// invokeQueued sends the oldest action.Invoke request that was queued while client i was busy or paused. It returns
+// invokeQueued sends the oldest action.Invoke request that was queued while client c was busy or paused. It returns
 // false if none is queued.
-func (w *World) invokeQueued(i int) bool {
-	c := &w.clients[i]
+func (w *World) invokeQueued(c *client) bool {
 	if len(c.queued) == 0 {
 		return false
 	}
@@ -462,7 +474,7 @@ func (w *World) invokeQueued(i int) bool {
 	next := c.queued[0]
 	c.queued = c.queued[1:]
 	c.manual = next
-	w.invoke(i, next.Member, next.Caller, next.Request, true)
+	w.invoke(c, next.Member, next.Caller, next.Request, true)
 	return true
 }
 
@@ -484,13 +496,13 @@ var transientErrors = []error{
 	replica.ErrTransferring, replica.ErrTooManyRequests,
 }
 
-// retryLater schedules a retry of op, which is at opIndex in the history, with exponential backoff.
-func (w *World) retryLater(opIndex int, op record.Op) {
-	w.clients[op.Client].backingOff = true
+// retryLater schedules a retry of op, the operation of c, with exponential backoff.
+func (w *World) retryLater(c *client, op record.Op) {
+	c.backingOff = true
 	op.Retries++
 	// An operation in progress counts as unknown, even if its last attempt was refused.
 	op.Outcome = linearize.Unknown
-	w.record.SetOp(opIndex, op)
+	w.record.SetOp(c.op, op)
 	w.queue.add(w.now+backoff(op.Retries-1), scheduledEvent{kind: doRetry, client: op.Client})
 }
 

@@ -25,7 +25,7 @@ func (d Driver) AddClient(c Client) error {
 	if !c.Manual {
 		return errors.New("raftsim: only a manual client can be added to a run")
 	}
-	if err := w.config.validateClient(&c, w.clientIndex(c.Name) >= 0); err != nil {
+	if err := w.config.validateClient(&c, w.clientNamed(c.Name) != nil); err != nil {
 		return fmt.Errorf("raftsim: %w", err)
 	}
 

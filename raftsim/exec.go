@@ -108,7 +108,7 @@ func (w *World) exec(a action.Action) (skipReason trace.Cause) {
 	case action.PauseClient:
 		return w.execPauseClient(a)
 	case action.ResumeClient:
-		w.endPause(w.clientIndex(a.Client))
+		w.endPause(w.clientNamed(a.Client))
 		return trace.NoCause
 	case action.RequestFault:
 		return w.execRequestFault(a)

@@ -8,12 +8,11 @@ import (
 
 // execInvoke makes a.Client send a.Request, or queues the request if the client is busy or paused.
 func (w *World) execInvoke(a action.Invoke) (skipReason trace.Cause) {
-	i := w.clientIndex(a.Client)
-	if i < 0 {
+	c := w.clientNamed(a.Client)
+	if c == nil {
 		return trace.CauseNoClient
 	}
 
-	c := &w.clients[i]
 	// A client has one operation at a time, and c.op is -1 between them.
 	if c.op >= 0 || c.isPaused() {
 		if len(c.queued) == maxQueuedRequests {
@@ -24,64 +23,61 @@ func (w *World) execInvoke(a action.Invoke) (skipReason trace.Cause) {
 	}
 
 	c.manual = a
-	w.invoke(i, a.Member, a.Caller, a.Request, true)
+	w.invoke(c, a.Member, a.Caller, a.Request, true)
 	return trace.NoCause
 }
 
 // execStartWatch makes a.Client start watching, replacing its current watch, if any.
 func (w *World) execStartWatch(a action.StartWatch) (skipReason trace.Cause) {
-	i := w.clientIndex(a.Client)
-	c := &w.clients[i]
+	c := w.clientNamed(a.Client)
 	w.traceAction(a)
 	if c.watcher.stream != 0 {
-		w.cancelStream(i, trace.CauseReplaced)
+		w.cancelStream(c, trace.CauseReplaced)
 	}
 
 	c.watcher = watcher{watch: &a.Watch, target: a.Member, caller: a.Caller, next: a.Watch.Start}
-	w.scheduleWatchOpen(i, 0)
+	w.scheduleWatchOpen(c, 0)
 	return trace.NoCause
 }
 
 // execStopWatch cancels the watch of a.Client.
 func (w *World) execStopWatch(a action.StopWatch) (skipReason trace.Cause) {
-	i := w.clientIndex(a.Client)
-	if w.clients[i].watcher.watch == nil {
+	c := w.clientNamed(a.Client)
+	if c.watcher.watch == nil {
 		return trace.CauseNoWatch
 	}
 
 	w.emit(trace.Event{Kind: trace.ActionDone, Action: a, Client: a.Client})
-	if w.clients[i].watcher.stream != 0 {
-		w.cancelStream(i, trace.CauseStopped)
+	if c.watcher.stream != 0 {
+		w.cancelStream(c, trace.CauseStopped)
 	}
-	w.clients[i].watcher = watcher{}
+	c.watcher = watcher{}
 	return trace.NoCause
 }
 
 // execRequestProgress makes a.Client request a progress notification on its open watch stream.
 func (w *World) execRequestProgress(a action.RequestProgress) (skipReason trace.Cause) {
-	i := w.clientIndex(a.Client)
-	c := &w.clients[i]
+	c := w.clientNamed(a.Client)
 	if c.watcher.stream == 0 {
 		return trace.CauseNoWatch
 	}
 	w.traceAction(a)
-	w.sendToMember(c, c.endpoint, scheduledEvent{kind: doWatchProgress, client: i, number: c.watcher.stream})
+	w.sendOnStream(c, doWatchProgress)
 	return trace.NoCause
 }
 
 // execPauseClient suspends a.Client for the duration a.For. It never shortens a pause in progress.
 func (w *World) execPauseClient(a action.PauseClient) (skipReason trace.Cause) {
-	i := w.clientIndex(a.Client)
-	if i < 0 {
+	c := w.clientNamed(a.Client)
+	if c == nil {
 		return trace.CauseNoClient
 	}
 
-	c := &w.clients[i]
 	until := w.now + a.For
 	w.traceAction(a)
 	if until > c.pause.until {
 		c.pause.until = until
-		w.queue.add(until, scheduledEvent{kind: doResume, client: i})
+		w.queue.add(until, scheduledEvent{kind: doResume, client: c.index})
 	}
 	return trace.NoCause
 }
@@ -106,51 +102,49 @@ func (c *client) postpone(x scheduledEvent) {
 	c.pause.postponed = append(c.pause.postponed, x)
 }
 
-// resumeClient ends client i's pause if it is over. Postponed events run first, and then an expired request timeout.
-func (w *World) resumeClient(i int) {
-	c := &w.clients[i]
+// resumeClient ends client c's pause if it is over. Postponed events run first, and then an expired request timeout.
+func (w *World) resumeClient(c *client) {
 	if !c.isPaused() || w.now < c.pause.until {
 		return // the client has already resumed, or its pause was extended
 	}
 
 	postponed := c.pause.postponed
 	c.pause = clientPause{}
-	w.emit(trace.Event{Kind: trace.ClientResumed, Client: w.config.Clients[i].Name})
+	w.emit(trace.Event{Kind: trace.ClientResumed, Client: c.name})
 
 	for _, x := range postponed {
 		w.handleClientEvent(x)
 	}
 	if c.timer.deadline <= w.now {
-		w.handleClientEvent(scheduledEvent{kind: doTimeout, client: i})
+		w.handleClientEvent(scheduledEvent{kind: doTimeout, client: c.index})
 	} else if c.op < 0 {
-		w.invokeQueued(i)
+		w.invokeQueued(c)
 	}
 }
 
-// endPause resumes client i early, if it is paused.
-func (w *World) endPause(i int) {
-	if c := &w.clients[i]; c.isPaused() {
+// endPause resumes client c early, if it is paused.
+func (w *World) endPause(c *client) {
+	if c.isPaused() {
 		c.pause.until = w.now
-		w.resumeClient(i)
+		w.resumeClient(c)
 	}
 }
 
 // execRequestFault drops or delays the request or response of a pending operation of a.Client. A request must still be
 // in flight. A response need not exist yet: the fault then waits until the member sends it.
 func (w *World) execRequestFault(a action.RequestFault) (skipReason trace.Cause) {
-	i := w.clientToHit(a.Client)
-	if i < 0 {
+	c := w.clientToHit(a.Client)
+	if c == nil {
 		return trace.CauseNotInFlight
 	}
 
-	c := &w.clients[i]
-	current := newAttempt(c.op, w.record.Op(c.op).Retries)
+	current := w.currentAttempt(c)
 	kind := doRequest
 	if a.Response {
 		kind = doReply
 	}
 
-	wasInFlight := w.queue.applyRequestFault(a, i, kind, current)
+	wasInFlight := w.queue.applyRequestFault(a, kind, current)
 	switch {
 	case wasInFlight: // the fault has taken effect
 	case a.Response:
@@ -159,26 +153,24 @@ func (w *World) execRequestFault(a action.RequestFault) (skipReason trace.Cause)
 		return trace.CauseNotInFlight // it is too late for the request
 	}
 
-	w.emit(trace.Event{Kind: trace.ActionDone, Action: a, Client: w.config.Clients[i].Name})
+	w.emit(trace.Event{Kind: trace.ActionDone, Action: a, Client: c.name})
 	return trace.NoCause
 }
 
-// clientToHit returns the index of the client whose pending operation a fault applies to, or −1. That is the operation
-// that has triggered the fault, or else the newest. If name is not empty, only that client and its extra connections
-// (name/2, name/3, …) are considered.
-func (w *World) clientToHit(name string) int {
-	found := -1
+// clientToHit returns the client whose pending operation a fault applies to, or nil. That is the operation that has
+// triggered the fault, or else the newest. If name is not empty, only that client and its extra connections (name/2,
+// name/3, …) are considered.
+func (w *World) clientToHit(name string) (found *client) {
 	for i := range w.clients {
-		connection := w.config.Clients[i].Name
-		op := w.clients[i].op
-		if op < 0 || (name != "" && !trace.IsConnectionOf(connection, name)) {
+		c := &w.clients[i]
+		if c.op < 0 || (name != "" && !trace.IsConnectionOf(c.name, name)) {
 			continue
 		}
-		if connection == w.triggeringSender {
-			return i
+		if c.name == w.triggeringSender {
+			return c
 		}
-		if found < 0 || op > w.clients[found].op {
-			found = i
+		if found == nil || c.op > found.op {
+			found = c
 		}
 	}
 	return found
@@ -194,18 +186,16 @@ type pendingResponseFault struct {
 // has asked for that.
 func (w *World) applyResponseFault(c *client, a attempt) {
 	if c.responseFault.ticket == a.ticket() {
-		w.queue.applyRequestFault(c.responseFault.fault, w.record.Op(a.opIndex()).Client, doReply, a)
+		w.queue.applyRequestFault(c.responseFault.fault, doReply, a)
 		c.responseFault = pendingResponseFault{}
 	}
 }
 
-// applyRequestFault drops or delays, as a specifies, the request (kind doRequest) or response (doReply) of the
+// applyRequestFault drops or delays, as a specifies, the request (kind doRequest) or response (doReply) of a
 // client's current attempt. It reports whether that message was in flight.
-func (q *queue) applyRequestFault(a action.RequestFault, client int, kind scheduledKind, current attempt) bool {
+func (q *queue) applyRequestFault(a action.RequestFault, kind scheduledKind, current attempt) bool {
 	// Removing the message drops it. A delayed one is added again.
-	list := q.remove(func(x *scheduledEvent) bool {
-		return x.kind == kind && x.client == client && attempt(x.number) == current
-	})
+	list := q.remove(func(x *scheduledEvent) bool { return x.kind == kind && attempt(x.number) == current })
 	for _, x := range list {
 		if a.Fault == action.Delay {
 			q.add(x.at+a.By, x.scheduledEvent)
@@ -216,23 +206,21 @@ func (q *queue) applyRequestFault(a action.RequestFault, client int, kind schedu
 
 // execDisconnect breaks a.Client's connection, which ends its request in flight and its watch stream.
 func (w *World) execDisconnect(a action.Disconnect) (skipReason trace.Cause) {
-	i := w.clientIndex(a.Client)
-	if i < 0 {
+	c := w.clientNamed(a.Client)
+	if c == nil {
 		return trace.CauseNoClient
 	}
 
-	c := &w.clients[i]
 	w.traceAction(a)
 
 	// A client that waits to retry has no request in flight.
 	if c.op >= 0 && !c.backingOff {
-		current := newAttempt(c.op, w.record.Op(c.op).Retries)
-		w.handleClientEvent(scheduledEvent{kind: doConnectionLost, client: i, number: uint64(current)})
+		w.handleClientEvent(w.connectionLost(c))
 	}
 
-	if number := c.watcher.stream; number != 0 {
-		w.sendToMember(c, c.endpoint, scheduledEvent{kind: doWatchClose, client: i, number: number})
-		w.handleClientEvent(scheduledEvent{kind: doStreamLost, client: i, number: number, cause: trace.CauseConnection})
+	if c.watcher.stream != 0 {
+		w.sendOnStream(c, doWatchClose)
+		w.handleClientEvent(streamLost(c.index, c.watcher.stream, trace.CauseConnection))
 	}
 	return trace.NoCause
 }

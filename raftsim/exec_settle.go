@@ -32,7 +32,7 @@ func (w *World) endFaults() {
 	}
 
 	for i := range w.clients {
-		w.endPause(i)
+		w.endPause(&w.clients[i])
 		w.clients[i].responseFault = pendingResponseFault{}
 	}
 	for i := range w.triggers {

@@ -83,7 +83,7 @@ func (w *World) Send(client string, member action.Target, request kv.Request) (k
 		return nil, fmt.Errorf("raftsim: %w", err)
 	}
 
-	c := &w.clients[w.clientIndex(client)]
+	c := w.clientNamed(client)
 	isBusy := func(*World) bool { return c.op >= 0 || c.isPaused() }
 	if w.RunWhile(isBusy, unit.MaxDuration) && !w.HasEnded() {
 		return nil, fmt.Errorf("raftsim: client %s was busy for more than an hour", client)

@@ -39,7 +39,7 @@ func (in Inspector) Client(i int) ClientView {
 	w := in.world
 	c := &w.clients[i]
 	v := ClientView{
-		Name:        w.config.Clients[i].Name,
+		Name:        c.name,
 		Member:      c.endpoint,
 		Op:          c.op,
 		Queued:      len(c.queued),
@@ -104,15 +104,11 @@ type WatcherView struct {
 }
 
 // Watchers returns the clients that watch something, in the order of the configuration.
-func (in Inspector) Watchers() []WatcherView {
-	w := in.world
-	var list []WatcherView
-	for i := range w.clients {
-		x := &w.clients[i].watcher
-		if x.watch == nil {
-			continue
+func (in Inspector) Watchers() (list []WatcherView) {
+	for i := range in.world.clients {
+		if c := &in.world.clients[i]; c.watcher.watch != nil {
+			list = append(list, WatcherView{c.name, c.endpoint, c.watcher.watch.Span, c.watcher.next})
 		}
-		list = append(list, WatcherView{w.config.Clients[i].Name, w.clients[i].endpoint, x.watch.Span, x.next})
 	}
 	return list
 }

@@ -10,7 +10,6 @@ import (
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim/action"
-	"github.com/castaway-kv/castaway/raftsim/random"
 	"github.com/castaway-kv/castaway/raftsim/record"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/raftsim/unit"
@@ -46,62 +45,59 @@ type watcher struct {
 	busyUntil unit.Time
 }
 
-// scheduleWatchOpen schedules client i to open its next watch stream after the given delay.
-func (w *World) scheduleWatchOpen(i int, delay unit.Time) {
-	w.queue.add(w.now+delay, scheduledEvent{kind: doOpenStream, client: i})
+// scheduleWatchOpen schedules client c to open its next watch stream after the given delay.
+func (w *World) scheduleWatchOpen(c *client, delay unit.Time) {
+	w.queue.add(w.now+delay, scheduledEvent{kind: doOpenStream, client: c.index})
 }
 
-// resumeWatch opens a watch stream for client i, unless one is open. If the revision at which to resume is compacted,
+// resumeWatch opens a watch stream for client c, unless one is open. If the revision at which to resume is compacted,
 // the client first rereads the watched keys.
-func (w *World) resumeWatch(i int) {
-	x := &w.clients[i].watcher
+func (w *World) resumeWatch(c *client) {
+	x := &c.watcher
 	switch {
 	case x.watch == nil || x.stream != 0 || x.resyncing: // stopped, open, or rereading its keys
 	case x.compactRevision != 0 && w.config.Rules.Client.MustRead(x.next, x.compactRevision):
-		w.startResync(i)
+		w.startResync(c)
 	default:
 		// compactRevision is the higher one only if an injected bug has skipped the reread.
-		w.openStream(i, max(x.next, x.compactRevision))
+		w.openStream(c, max(x.next, x.compactRevision))
 	}
 }
 
-// startResync makes client i reread its watched keys after missing compacted events. A busy client tries again later.
-func (w *World) startResync(i int) {
-	c := &w.clients[i]
+// startResync makes client c reread its watched keys after missing compacted events. A busy client tries again later.
+func (w *World) startResync(c *client) {
 	if c.op >= 0 {
-		w.scheduleWatchOpen(i, minBackoff)
+		w.scheduleWatchOpen(c, minBackoff)
 		return
 	}
 
 	c.watcher.resyncing = true
-	w.invoke(i, c.watcher.target, c.watcher.caller, kv.RangeRequest{Span: c.watcher.watch.Span}, false)
+	w.invoke(c, c.watcher.target, c.watcher.caller, kv.RangeRequest{Span: c.watcher.watch.Span}, false)
 }
 
 // finishResync handles the end of op, the read with which a client recovers from a compacted watch. On success, the
 // watch resumes right after the read's revision; otherwise the read is retried.
-func (w *World) finishResync(op *record.Op) {
-	x := &w.clients[op.Client].watcher
+func (w *World) finishResync(c *client, op *record.Op) {
+	x := &c.watcher
 	x.resyncing = false
 	if op.Outcome != linearize.Completed {
-		w.retryWatchLater(op.Client)
+		w.retryWatchLater(c)
 		return
 	}
 
 	x.next = max(x.next, op.Response.At()+1)
 	x.compactRevision = 0
-	w.scheduleWatchOpen(op.Client, 0)
+	w.scheduleWatchOpen(c, 0)
 }
 
-// openStream makes client i open a watch stream that begins at startRev.
-func (w *World) openStream(i int, startRev kv.Revision) {
-	c := &w.clients[i]
-	config := &w.config.Clients[i]
+// openStream makes client c open a watch stream that begins at startRev.
+func (w *World) openStream(c *client, startRev kv.Revision) {
 	x := &c.watcher
 	c.endpoint = w.memberFor(c, x.target)
 
 	create := watch.CreateRequest{Span: x.watch.Span, Start: startRev, PrevKV: x.watch.PrevKV}
 	s := record.WatchStream{
-		Client: i, Name: config.Name, Member: c.endpoint, Create: create, Next: x.next,
+		Client: c.index, Name: c.name, Member: c.endpoint, Create: create, Next: x.next,
 	}
 	number := w.record.OpenStream(s)
 
@@ -115,10 +111,11 @@ func (w *World) openStream(i int, startRev kv.Revision) {
 		Kind: trace.WatchOpened, Member: s.Member, Client: s.Name, N: number, Watch: &s.Create,
 		Caller: callerOrNil(x.caller),
 	})
-	w.sendToMember(c, s.Member, scheduledEvent{kind: doWatchCreate, client: i, number: number})
+	w.sendOnStream(c, doWatchCreate)
 
 	if x.watch.Progress {
-		w.queue.add(w.now+config.Timeout/2, scheduledEvent{kind: doIdleCheck, client: i, number: number})
+		half := w.config.Clients[c.index].Timeout / 2
+		w.queue.add(w.now+half, scheduledEvent{kind: doIdleCheck, client: c.index, number: number})
 	}
 }
 
@@ -127,51 +124,64 @@ func (w *World) openStream(i int, startRev kv.Revision) {
 func (w *World) deliverToStream(x scheduledEvent) {
 	h := w.host(x.member)
 	c := &w.clients[x.client]
+	if h.replica == nil {
+		if x.kind == doWatchCreate {
+			w.sendToClient(h.id, streamLost(x.client, x.number, trace.CauseDown))
+		}
+		return
+	}
+
 	// From now on, a crash of the member breaks the stream, even if the request is only postponed.
-	if x.kind == doWatchCreate && h.replica != nil && c.watcher.stream == x.number {
+	if x.kind == doWatchCreate && c.watcher.stream == x.number {
 		c.watcher.arrived = true
 	}
 	if h.postponeIfSuspended(x) {
 		return
 	}
+	if x.kind == doWatchCreate && c.watcher.watch == nil { // canceled while the request was in flight
+		return
+	}
 
-	switch {
-	case x.kind == doWatchCreate && h.replica == nil:
-		w.sendToClient(x.member, scheduledEvent{
-			kind: doStreamLost, client: x.client, number: x.number, cause: trace.CauseDown,
-		})
-	case x.kind == doWatchCreate && c.watcher.watch == nil: // canceled while the request was in flight
-	case x.kind == doWatchCreate:
-		w.stepMember(h, replica.WatchCreate{
-			Stream: x.number, Create: w.record.Stream(x.number).Create, RequireLeader: c.watcher.watch.RequireLeader,
-			Caller: c.watcher.caller,
-		})
-		// For flow control, the member sends only as many responses as it has credits.
-		w.stepIfUp(h, replica.WatchCredit{Stream: x.number, N: cmp.Or(c.watcher.watch.Window, action.DefaultWindow)})
-	case x.kind == doWatchCredit:
-		w.stepIfUp(h, replica.WatchCredit{Stream: x.number, N: 1})
-	case x.kind == doWatchProgress && h.replica != nil:
+	switch x.kind {
+	case doWatchCreate:
+		w.createWatch(h, x.number, &c.watcher)
+	case doWatchCredit:
+		w.stepMember(h, replica.WatchCredit{Stream: x.number, N: 1})
+	case doWatchProgress:
 		w.stepMember(h, replica.WatchProgress{Stream: x.number})
-		w.sendToClient(x.member, scheduledEvent{kind: doStreamAlive, client: x.client, number: x.number})
-	case x.kind == doWatchProgress: // the member is down
-	case x.kind == doWatchClose:
-		w.stepIfUp(h, replica.WatchClose{Stream: x.number})
+		w.sendToClient(h.id, scheduledEvent{kind: doStreamAlive, client: x.client, number: x.number})
+	case doWatchClose:
+		w.stepMember(h, replica.WatchClose{Stream: x.number})
 	default:
 		panic(fmt.Sprintf("raftsim: event %d does not belong to a stream", x.kind))
 	}
 }
 
-// stepIfUp feeds input to member h's replica, or drops it if the member is down.
-func (w *World) stepIfUp(h *host, input replica.Input) {
+// createWatch passes the request that opens a stream of x to member h.
+func (w *World) createWatch(h *host, stream uint64, x *watcher) {
+	w.stepMember(h, replica.WatchCreate{
+		Stream: stream, Create: w.record.Stream(stream).Create, RequireLeader: x.watch.RequireLeader, Caller: x.caller,
+	})
+
+	// For flow control, the member sends only as many responses as it has credits.
 	if h.replica != nil {
-		w.stepMember(h, input)
+		w.stepMember(h, replica.WatchCredit{Stream: stream, N: cmp.Or(x.watch.Window, action.DefaultWindow)})
 	}
+}
+
+// sendOnStream sends a message of the given kind on the open watch stream of c.
+func (w *World) sendOnStream(c *client, kind scheduledKind) {
+	w.sendToMember(c, c.endpoint, scheduledEvent{kind: kind, number: c.watcher.stream})
+}
+
+// streamLost returns the event that tells a client that its watch stream has broken.
+func streamLost(client int, stream uint64, cause trace.Cause) scheduledEvent {
+	return scheduledEvent{kind: doStreamLost, client: client, number: stream, cause: cause}
 }
 
 // sendWatchResponses sends a member's watch responses to the clients.
 func (w *World) sendWatchResponses(h *host, list []replica.WatchResponse) {
-	for i := range list {
-		x := list[i]
+	for _, x := range list {
 		client := w.record.Stream(x.Stream).Client
 		w.sendToClient(h.id, scheduledEvent{
 			kind: doWatchResponse, client: client, number: x.Stream, response: &x.Response,
@@ -184,35 +194,31 @@ func (w *World) breakStreams(id raft.ID) {
 	for i := range w.clients {
 		x := &w.clients[i].watcher
 		if x.stream != 0 && x.arrived && w.record.Stream(x.stream).Member == id {
-			w.sendToClient(id, scheduledEvent{
-				kind: doStreamLost, client: i, number: x.stream, cause: trace.CauseConnection,
-			})
+			w.sendToClient(id, streamLost(i, x.stream, trace.CauseConnection))
 		}
 	}
 }
 
 // handleWatcherEvent handles the messages and timers of a watching client. It ignores those of
 // streams that are no longer open.
-func (w *World) handleWatcherEvent(event scheduledEvent) {
-	x := &w.clients[event.client].watcher
+func (w *World) handleWatcherEvent(c *client, event scheduledEvent) {
+	x := &c.watcher
 	switch {
 	case event.kind == doOpenStream:
-		w.resumeWatch(event.client)
+		w.resumeWatch(c)
 	case event.number != x.stream: // the stream is closed
 	case event.kind == doWatchResponse:
-		w.receiveWatchResponse(event)
+		w.receiveWatchResponse(c, event)
 	case event.kind == doResponseProcessed:
-		w.sendToMember(&w.clients[event.client], event.member, scheduledEvent{
-			kind: doWatchCredit, client: event.client, number: event.number,
-		})
+		w.sendToMember(c, event.member, scheduledEvent{kind: doWatchCredit, number: event.number})
 	case event.kind == doIdleCheck:
-		w.checkIdleStream(event)
+		w.checkIdleStream(c, event)
 	case event.kind == doStreamAlive:
 		x.lastResponseAt = w.now
 		x.progressRequested = false
 	case event.kind == doStreamLost:
-		w.closeStream(event.client, event.cause)
-		w.openAtNextMember(event.client)
+		w.closeStream(c, event.cause)
+		w.openAtNextMember(c)
 	default:
 		panic(fmt.Sprintf("raftsim: event %d does not belong to a watching client", event.kind))
 	}
@@ -220,8 +226,7 @@ func (w *World) handleWatcherEvent(event scheduledEvent) {
 
 // receiveWatchResponse delivers a watch response to its client. After its think time, the client sends the member a
 // flow-control credit for one more response.
-func (w *World) receiveWatchResponse(event scheduledEvent) {
-	c := &w.clients[event.client]
+func (w *World) receiveWatchResponse(c *client, event scheduledEvent) {
 	r := *event.response
 	w.record.Deliver(record.Delivery{
 		Client: event.client, Stream: event.number, Member: event.from, At: w.now, Response: r,
@@ -229,7 +234,7 @@ func (w *World) receiveWatchResponse(event scheduledEvent) {
 	w.emit(trace.Event{
 		Kind:          trace.WatchDelivered,
 		Member:        event.from,
-		Client:        w.config.Clients[event.client].Name,
+		Client:        c.name,
 		N:             event.number,
 		WatchResponse: event.response,
 		Sent:          event.sent,
@@ -245,20 +250,19 @@ func (w *World) receiveWatchResponse(event scheduledEvent) {
 
 	switch {
 	case r.CompactRevision != 0:
-		w.cancelStream(event.client, trace.CauseCompacted)
+		w.cancelStream(c, trace.CauseCompacted)
 		if !x.watch.Once {
 			x.compactRevision = r.CompactRevision
-			w.scheduleWatchOpen(event.client, minBackoff)
+			w.scheduleWatchOpen(c, minBackoff)
 		}
 		return
 	case r.Canceled:
-		w.cancelStream(event.client, trace.CauseCanceled)
-		w.openAtNextMember(event.client)
+		w.cancelStream(c, trace.CauseCanceled)
+		w.openAtNextMember(c)
 		return
 	}
 
-	think := w.rng.Duration(c.nextKey(random.ThinkTime, event.client), w.config.Clients[event.client].Think)
-	x.busyUntil = max(x.busyUntil, w.now) + think
+	x.busyUntil = max(x.busyUntil, w.now) + w.thinkTime(c)
 	w.queue.add(x.busyUntil, scheduledEvent{
 		kind: doResponseProcessed, client: event.client, member: event.from, number: event.number,
 	})
@@ -287,43 +291,40 @@ func nextRevision(resumeRev kv.Revision, r *watch.Response) kv.Revision {
 // checkIdleStream requests a progress notification if a watch stream has been silent for half the client's timeout,
 // and fails over if the member stays silent for the other half. Like etcd, a member reports no progress for a watch
 // that starts in the future, so a connection-level acknowledgment (doStreamAlive) also counts as a response.
-func (w *World) checkIdleStream(event scheduledEvent) {
-	c := &w.clients[event.client]
+func (w *World) checkIdleStream(c *client, event scheduledEvent) {
 	half := w.config.Clients[event.client].Timeout / 2
 	x := &c.watcher
 	switch {
 	case x.progressRequested:
-		w.cancelStream(event.client, trace.CauseTimeout)
-		w.openAtNextMember(event.client)
+		w.cancelStream(c, trace.CauseTimeout)
+		w.openAtNextMember(c)
 	case w.now < x.lastResponseAt+half:
 		w.queue.add(x.lastResponseAt+half, event)
 	default:
 		x.progressRequested = true
-		w.sendToMember(c, c.endpoint, scheduledEvent{kind: doWatchProgress, client: event.client, number: x.stream})
+		w.sendOnStream(c, doWatchProgress)
 		w.queue.add(w.now+half, event)
 	}
 }
 
-// cancelStream closes client i's watch stream for the given cause, and notifies the member.
-func (w *World) cancelStream(i int, cause trace.Cause) {
-	c := &w.clients[i]
-	w.sendToMember(c, c.endpoint, scheduledEvent{kind: doWatchClose, client: i, number: c.watcher.stream})
-	w.closeStream(i, cause)
+// cancelStream closes client c's watch stream for the given cause, and notifies the member.
+func (w *World) cancelStream(c *client, cause trace.Cause) {
+	w.sendOnStream(c, doWatchClose)
+	w.closeStream(c, cause)
 }
 
-// closeStream records and traces that client i's watch stream has ended, without notifying the member.
-func (w *World) closeStream(i int, cause trace.Cause) {
-	x := &w.clients[i].watcher
+// closeStream records and traces that client c's watch stream has ended, without notifying the member.
+func (w *World) closeStream(c *client, cause trace.Cause) {
+	x := &c.watcher
 	s := w.record.CloseStream(x.stream, cause)
 	w.emit(trace.Event{Kind: trace.WatchClosed, Member: s.Member, Client: s.Name, N: x.stream, Cause: cause})
 	x.stream = 0
 	x.arrived = false
 }
 
-// openAtNextMember reopens client i's watch at the next member, after a backoff. A watch that targets a specific
+// openAtNextMember reopens client c's watch at the next member, after a backoff. A watch that targets a specific
 // member stays with that member, unless the member was removed from the cluster.
-func (w *World) openAtNextMember(i int) {
-	c := &w.clients[i]
+func (w *World) openAtNextMember(c *client) {
 	if c.watcher.watch.Once {
 		// A Once watch is never reopened.
 		return
@@ -333,12 +334,12 @@ func (w *World) openAtNextMember(i int) {
 		c.watcher.target = action.AnyMember
 	}
 	c.endpoint = w.nextEndpoint(c.endpoint)
-	w.retryWatchLater(i)
+	w.retryWatchLater(c)
 }
 
-// retryWatchLater resumes client i's watch after a failure, with exponential backoff.
-func (w *World) retryWatchLater(i int) {
-	x := &w.clients[i].watcher
-	w.scheduleWatchOpen(i, backoff(x.failures))
+// retryWatchLater resumes client c's watch after a failure, with exponential backoff.
+func (w *World) retryWatchLater(c *client) {
+	x := &c.watcher
+	w.scheduleWatchOpen(c, backoff(x.failures))
 	x.failures++
 }

@@ -121,46 +121,45 @@ type CheckedWorkload interface {
 	Invariant() Invariant
 }
 
-// scheduleTurn schedules the next workload request of c, client i, after its think time but at least minPause.
-func (w *World) scheduleTurn(c *client, i int, minPause unit.Time) {
+// scheduleTurn schedules the next workload request of client c after its think time but at least minPause.
+func (w *World) scheduleTurn(c *client, minPause unit.Time) {
 	if c.turnScheduled {
 		return
 	}
 
 	c.turnScheduled = true
-	pause := max(minPause, w.rng.Duration(c.nextKey(random.ThinkTime, i), w.config.Clients[i].Think))
-	w.queue.add(w.now+pause, scheduledEvent{kind: doTurn, client: i})
+	pause := max(minPause, w.thinkTime(c))
+	w.queue.add(w.now+pause, scheduledEvent{kind: doTurn, client: c.index})
 }
 
-// runTurn sends the next request of client i's workload. It does nothing if the client already has a request in
+// runTurn sends the next request of client c's workload. It does nothing if the client already has a request in
 // flight, because that request's completion schedules runTurn again.
-func (w *World) runTurn(i int) {
-	c := &w.clients[i]
+func (w *World) runTurn(c *client) {
 	c.turnScheduled = false
 	if w.isDraining() {
 		// action.Settle is waiting for the cluster to become idle.
-		w.finishWorkload(c, i)
+		w.finishWorkload(c)
 		return
 	}
 	if c.op >= 0 {
 		return
 	}
 	// nextRequest is already set if the workload asked for a pause before sending it.
-	if c.nextRequest == nil && !w.pollWorkload(c, i) {
+	if c.nextRequest == nil && !w.pollWorkload(c) {
 		return
 	}
 
 	request := c.nextRequest
 	c.nextRequest = nil
-	w.invoke(i, w.config.Clients[i].Endpoint, auth.Caller{}, request, false)
+	w.invoke(c, w.config.Clients[c.index].Endpoint, auth.Caller{}, request, false)
 }
 
-// pollWorkload asks the workload of c, client i, for its next request and stores it in c.nextRequest. It returns false
+// pollWorkload asks the workload of client c for its next request and stores it in c.nextRequest. It returns false
 // if nothing is to be sent now, because the workload has finished or wants to wait.
-func (w *World) pollWorkload(c *client, i int) bool {
+func (w *World) pollWorkload(c *client) bool {
 	t := Turn{
-		Client: i,
-		Name:   w.config.Clients[i].Name,
+		Client: c.index,
+		Name:   c.name,
 		Now:    w.now,
 		Last:   c.lastResult,
 		Claim:  w.claimOf(c),
@@ -170,11 +169,11 @@ func (w *World) pollWorkload(c *client, i int) bool {
 
 	request, more := c.workload.Next(&t)
 	if !more {
-		w.finishWorkload(c, i)
+		w.finishWorkload(c)
 		return false
 	}
 
-	w.setClaim(c, i, t.Claim)
+	w.setClaim(c, t.Claim)
 	c.nextRequest = request
 
 	pause := t.Pause
@@ -187,15 +186,15 @@ func (w *World) pollWorkload(c *client, i int) bool {
 	}
 
 	c.turnScheduled = true
-	w.queue.add(w.now+min(pause, unit.MaxDuration), scheduledEvent{kind: doTurn, client: i})
+	w.queue.add(w.now+min(pause, unit.MaxDuration), scheduledEvent{kind: doTurn, client: c.index})
 	return false
 }
 
-// finishWorkload ends the workload of c, client i, and records that the client no longer believes it holds a lock.
-func (w *World) finishWorkload(c *client, i int) {
+// finishWorkload ends the workload of client c and records that the client no longer believes it holds a lock.
+func (w *World) finishWorkload(c *client) {
 	c.workload = nil
 	c.nextRequest = nil
-	w.setClaim(c, i, trace.Claim{})
+	w.setClaim(c, trace.Claim{})
 }
 
 // claimOf returns the distributed lock that client c believes it holds, or the zero Claim if there is none.
@@ -206,8 +205,8 @@ func (w *World) claimOf(c *client) trace.Claim {
 	return w.record.LockHolds().At(c.lockHold).Claim
 }
 
-// setClaim records that c, client i, now believes it holds the lock in claim, or no lock if claim is zero.
-func (w *World) setClaim(c *client, i int, claim trace.Claim) {
+// setClaim records that client c now believes it holds the lock in claim, or no lock if claim is zero.
+func (w *World) setClaim(c *client, claim trace.Claim) {
 	if w.claimOf(c) == claim {
 		return
 	}
@@ -220,7 +219,7 @@ func (w *World) setClaim(c *client, i int, claim trace.Claim) {
 	}
 
 	if claim != (trace.Claim{}) {
-		held := record.LockHold{Client: i, Name: w.config.Clients[i].Name, Claim: claim, Since: w.now}
+		held := record.LockHold{Client: c.index, Name: c.name, Claim: claim, Since: w.now}
 		c.lockHold = w.record.BeginLockHold(held)
 		w.emit(trace.Event{Kind: trace.LockClaimed, Client: held.Name, Claim: &held.Claim})
 	}
