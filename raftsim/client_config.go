@@ -1,11 +1,13 @@
 package raftsim
 
 import (
+	"cmp"
 	"fmt"
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/internal/validate"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
@@ -96,10 +98,7 @@ func (c *Config) validateClient(client *Client, taken bool) error {
 	if client.Name == "" || taken {
 		return fmt.Errorf("client %q: the name must be set and unique", client.Name)
 	}
-	if err := client.validate(c); err != nil {
-		return fmt.Errorf("client %s: %w", client.Name, err)
-	}
-	return nil
+	return validate.Field("client "+client.Name, client.validate(c))
 }
 
 // indexClients maps the name of each client to its index.
@@ -113,19 +112,16 @@ func indexClients(clients []Client) map[string]int {
 
 // validate returns an error that names the first setting of client x that is invalid in a run configured by c.
 func (x *Client) validate(c *Config) error {
-	if err := x.Think.Validate(); err != nil {
-		return fmt.Errorf("think: %w", err)
+	err := cmp.Or(
+		validate.Field("think", x.Think.Validate()),
+		validate.PositiveDuration("timeout", x.Timeout),
+		validate.Between("retries", x.Retries, 0, maxRetries),
+	)
+	if err == nil && x.Endpoint != action.AnyMember {
+		err = validate.Field("entry", x.Endpoint.Validate(c.Scope()))
 	}
-	if x.Timeout <= 0 || x.Timeout > unit.MaxDuration {
-		return fmt.Errorf("timeout: %d ns is not between 1 ns and 1 h", x.Timeout)
-	}
-	if x.Retries < 0 || x.Retries > maxRetries {
-		return fmt.Errorf("retries: %d is not between 0 and %d", x.Retries, maxRetries)
-	}
-	if x.Endpoint != action.AnyMember {
-		if err := x.Endpoint.Validate(c.Scope()); err != nil {
-			return fmt.Errorf("entry: %w", err)
-		}
+	if err != nil {
+		return err
 	}
 	return x.validateRole()
 }
@@ -144,9 +140,7 @@ func (x *Client) validateRole() error {
 	}
 
 	if v, ok := x.Workload.(interface{ Validate() error }); ok {
-		if err := v.Validate(); err != nil {
-			return fmt.Errorf("workload: %w", err)
-		}
+		return validate.Field("workload", v.Validate())
 	}
 	return nil
 }

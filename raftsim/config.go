@@ -2,7 +2,6 @@ package raftsim
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"slices"
 
@@ -12,6 +11,7 @@ import (
 	"github.com/castaway-kv/castaway/kv/watch"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/internal/validate"
 	"github.com/castaway-kv/castaway/raftsim/random"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/raftsim/unit"
@@ -207,7 +207,7 @@ func DefaultConfig(members int) Config {
 			Heartbeat: 50 * unit.Millisecond,
 		},
 		Network: action.Link{
-			Latency: action.Latency{Range: unit.Range{Min: 1 * unit.Millisecond, Max: 5 * unit.Millisecond}},
+			Latency: action.Latency{Min: 1 * unit.Millisecond, Max: 5 * unit.Millisecond},
 		},
 		Disk: Disk{
 			Write: unit.Range{Min: 10 * unit.Microsecond, Max: 50 * unit.Microsecond},
@@ -219,47 +219,29 @@ func DefaultConfig(members int) Config {
 
 // Validate returns an error that names the first invalid field.
 func (c *Config) Validate() error {
-	if c.Bug != "" && c.Bug != c.Rules.bug {
-		return fmt.Errorf("setting Config.Bug to %q injects nothing: use simtest.Bug or a scenario's bug line", c.Bug)
-	}
-	if c.Members < 1 || c.Members > action.MaxMembers {
-		return fmt.Errorf("members: %d is not between 1 and %d", c.Members, action.MaxMembers)
-	}
-	if c.Batch < 1 || c.Batch > MaxBatch {
-		return fmt.Errorf("batch: %d is not between 1 and %d", c.Batch, MaxBatch)
-	}
-	if c.Timing.Heartbeat < minHeartbeat || c.Timing.Heartbeat >= c.Timing.Election.Min {
-		return errors.New(
-			"timing: the heartbeat interval must be at least 1ms and less than the shortest election timeout")
-	}
-	if c.Clocks.Offset < 0 || c.Clocks.Offset > unit.MaxDuration {
-		return fmt.Errorf("clocks offset: %d ns is not between 0 and 1 h", c.Clocks.Offset)
-	}
-	if c.Clocks.Drift < 0 || c.Clocks.Drift > unit.MaxDrift {
-		return fmt.Errorf("clocks drift: %d millionths are not between 0 and %d", c.Clocks.Drift, unit.MaxDrift)
-	}
-	if s := c.Snapshots; s.Every < 0 || s.Keep < 0 || s.Chunk < 1 {
-		return fmt.Errorf("snapshots: every %d, keep %d, chunk %d: they must be at least 0, 0, and 1",
-			s.Every, s.Keep, s.Chunk)
-	}
-	if c.CorruptCheckTime < 0 || c.CorruptCheckTime > unit.MaxDuration {
-		return fmt.Errorf("corrupt-check-time: %d ns is not between 0 and 1 h", c.CorruptCheckTime)
-	}
-	if c.Quota < 0 || c.StepBudget < 0 {
-		return fmt.Errorf("quota %d, step-budget %d: neither may be negative", c.Quota, c.StepBudget)
-	}
-
-	for _, s := range []struct {
-		name      string
-		durations unit.Range
-	}{
-		{"timing election", c.Timing.Election},
-		{"disk write", c.Disk.Write},
-		{"disk sync", c.Disk.Sync},
-	} {
-		if err := s.durations.Validate(); err != nil {
-			return fmt.Errorf("%s: %w", s.name, err)
-		}
+	timing, snapshots := &c.Timing, &c.Snapshots
+	err := cmp.Or(
+		validate.That(c.Bug == "" || c.Bug == c.Rules.bug,
+			"setting Config.Bug to %q injects nothing: use simtest.Bug or a scenario's bug line", c.Bug),
+		validate.Between("members", c.Members, 1, action.MaxMembers),
+		validate.Between("batch", c.Batch, 1, MaxBatch),
+		validate.That(minHeartbeat <= timing.Heartbeat && timing.Heartbeat < timing.Election.Min,
+			"timing: the heartbeat interval must be at least 1ms and less than the shortest election timeout"),
+		validate.Duration("clocks offset", c.Clocks.Offset),
+		validate.That(0 <= c.Clocks.Drift && c.Clocks.Drift <= unit.MaxDrift,
+			"clocks drift: %d millionths are not between 0 and %d", c.Clocks.Drift, unit.MaxDrift),
+		validate.That(snapshots.Every >= 0 && snapshots.Keep >= 0 && snapshots.Chunk >= 1,
+			"snapshots: every %d, keep %d, chunk %d: they must be at least 0, 0, and 1",
+			snapshots.Every, snapshots.Keep, snapshots.Chunk),
+		validate.Duration("corrupt-check-time", c.CorruptCheckTime),
+		validate.That(c.Quota >= 0 && c.StepBudget >= 0,
+			"quota %d, step-budget %d: neither may be negative", c.Quota, c.StepBudget),
+		validate.Field("timing election", timing.Election.Validate()),
+		validate.Field("disk write", c.Disk.Write.Validate()),
+		validate.Field("disk sync", c.Disk.Sync.Validate()),
+	)
+	if err != nil {
+		return err
 	}
 
 	if err := c.Network.Validate(); err != nil {

@@ -9,6 +9,7 @@ import (
 	"github.com/castaway-kv/castaway/internal/syntax"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/auth"
+	"github.com/castaway-kv/castaway/raftsim/internal/validate"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
@@ -146,13 +147,7 @@ type PauseClient struct {
 func (a PauseClient) String() string { return "pause client " + a.Client + " " + a.For.String() }
 
 func (a PauseClient) validate(s Scope) error {
-	if err := validateClient(s, a.Client); err != nil {
-		return err
-	}
-	if a.For <= 0 || a.For > unit.MaxDuration {
-		return fmt.Errorf("pause of client %s: %d ns is not between 1 ns and 1 h", a.Client, a.For)
-	}
-	return nil
+	return cmp.Or(validateClient(s, a.Client), validate.PositiveDuration("pause of client "+a.Client, a.For))
 }
 
 func (a PauseClient) retarget(renamer) Action { return a }
@@ -199,14 +194,12 @@ func (a RequestFault) validate(s Scope) error {
 	if a.Fault != Drop && a.Fault != Delay {
 		return fmt.Errorf("%v: a request can only be dropped or delayed", a)
 	}
-	if a.By < 0 || a.By > unit.MaxDuration {
-		return fmt.Errorf("%v: %d ns is not between 0 and 1 h", a.Fault, a.By)
+
+	err := validate.Duration(a.Fault.String(), a.By)
+	if a.Client == "" { // no name selects the client with the newest pending request
+		return err
 	}
-	if a.Client == "" {
-		// No name selects the client with the newest pending request.
-		return nil
-	}
-	return validateClient(s, a.Client)
+	return cmp.Or(err, validateClient(s, a.Client))
 }
 
 func (a RequestFault) retarget(renamer) Action { return a }

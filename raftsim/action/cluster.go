@@ -8,6 +8,7 @@ import (
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raftsim/internal/validate"
 	"github.com/castaway-kv/castaway/replica"
 )
 
@@ -87,12 +88,7 @@ func (a Reconfigure) validate(s Scope) error {
 				s.InitialMembers()+1, MaxIDs, t)
 		}
 	}
-	for _, t := range slices.Concat(a.Promote, a.Remove) {
-		if err := t.Validate(s); err != nil {
-			return fmt.Errorf("members: %w", err)
-		}
-	}
-	return nil
+	return validate.Field("members", validateGroups(s, slices.Concat(a.Promote, a.Remove), nil))
 }
 
 func (a Reconfigure) retarget(r renamer) Action {

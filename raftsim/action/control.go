@@ -1,6 +1,7 @@
 package action
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -9,6 +10,7 @@ import (
 	"github.com/castaway-kv/castaway/internal/syntax"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raftsim/internal/validate"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
@@ -173,13 +175,11 @@ func (a Settle) String() string {
 }
 
 func (a Settle) validate(Scope) error {
-	if a.Within <= 0 || a.Within > unit.MaxDuration {
-		return fmt.Errorf("settle: %d ns is not between 1 ns and 1 h", a.Within)
-	}
-	if a.DrainAfter < 0 || a.DrainAfter >= a.Within {
-		return fmt.Errorf("settle: drain-after %v is not within the time limit of %v", a.DrainAfter, a.Within)
-	}
-	return nil
+	return cmp.Or(
+		validate.PositiveDuration("settle", a.Within),
+		validate.That(0 <= a.DrainAfter && a.DrainAfter < a.Within,
+			"settle: drain-after %v is not within the time limit of %v", a.DrainAfter, a.Within),
+	)
 }
 
 func (a Settle) retarget(renamer) Action { return a }

@@ -1,9 +1,11 @@
 package action
 
 import (
+	"cmp"
 	"fmt"
 
 	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raftsim/internal/validate"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
@@ -62,15 +64,10 @@ func (a MessageFault) validate(s Scope) error {
 	if a.Fault > Deliver {
 		return fmt.Errorf("delivery fault %d does not exist", a.Fault)
 	}
-	if a.By < 0 || a.By > unit.MaxDuration {
-		return fmt.Errorf("%v: %d ns is not between 0 and 1 h", a.Fault, a.By)
-	}
-	for _, id := range []raft.ID{a.Message.From, a.Message.To} {
-		if err := Target(id).Validate(s); err != nil {
-			return fmt.Errorf("%v: %w", a.Fault, err)
-		}
-	}
-	return nil
+
+	name := a.Fault.String()
+	badMember := cmp.Or(Target(a.Message.From).Validate(s), Target(a.Message.To).Validate(s))
+	return cmp.Or(validate.Duration(name, a.By), validate.Field(name, badMember))
 }
 
 func (a MessageFault) retarget(r renamer) Action {

@@ -1,12 +1,13 @@
 package action
 
 import (
-	"errors"
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/castaway-kv/castaway/internal/lists"
+	"github.com/castaway-kv/castaway/raftsim/internal/validate"
 	"github.com/castaway-kv/castaway/raftsim/random"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
@@ -63,13 +64,7 @@ func (a MultiPartition) validate(s Scope) error {
 	return nil
 }
 
-func (a MultiPartition) retarget(r renamer) Action {
-	parts := slices.Clone(a.Parts)
-	for i := range parts {
-		parts[i] = r.all(parts[i])
-	}
-	return MultiPartition{parts}
-}
+func (a MultiPartition) retarget(r renamer) Action { return MultiPartition{lists.Map(a.Parts, r.all)} }
 
 // Heal ends the network partitions between the member groups A and B, including flapping ones. If both groups are
 // empty, it ends all partitions.
@@ -218,29 +213,15 @@ func (l Latency) String() string {
 
 // Validate returns an error that names the first invalid field.
 func (l *Link) Validate() error {
-	if err := l.Latency.Validate(); err != nil {
-		return fmt.Errorf("latency: %w", err)
-	}
-	if l.Latency.Min < MinLatency {
-		return fmt.Errorf("latency: a message takes at least %d ns", MinLatency)
-	}
-	if l.Latency.Shape > random.HeavyTail {
-		return fmt.Errorf("latency: shape %d does not exist", l.Latency.Shape)
-	}
-
-	for _, x := range []struct {
-		name        string
-		probability unit.PerMillion
-	}{{"drop", l.Drop}, {"duplicate", l.Duplicate}, {"reorder", l.Reorder}} {
-		if x.probability > unit.Always {
-			return fmt.Errorf("%s: %d millionths are more than 100%%", x.name, x.probability)
-		}
-	}
-	if l.PacketLoss >= unit.Always {
-		return errors.New("packet-loss: it must be less than 100%; to lose everything, use a partition")
-	}
-	if l.Bandwidth < 0 {
-		return fmt.Errorf("bandwidth: %d bytes per second is negative", l.Bandwidth)
-	}
-	return nil
+	return cmp.Or(
+		validate.Field("latency", l.Latency.Validate()),
+		validate.That(l.Latency.Min >= MinLatency, "latency: a message takes at least %d ns", MinLatency),
+		validate.That(l.Latency.Shape <= random.HeavyTail, "latency: shape %d does not exist", l.Latency.Shape),
+		validate.Probability("drop", l.Drop),
+		validate.Probability("duplicate", l.Duplicate),
+		validate.Probability("reorder", l.Reorder),
+		validate.That(l.PacketLoss < unit.Always,
+			"packet-loss: it must be less than 100%%; to lose everything, use a partition"),
+		validate.That(l.Bandwidth >= 0, "bandwidth: %d bytes per second is negative", l.Bandwidth),
+	)
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/auth"
+	"github.com/castaway-kv/castaway/raftsim/internal/validate"
 )
 
 // StartWatch makes Client open Watch at Member, replacing the client's previous watch. The client must be manual,
@@ -93,16 +94,13 @@ const maxWindow = 1 << 20
 func (x *Watch) Validate() error {
 	// As in etcd, this End means all keys from Key on, and an empty End means only Key.
 	const noEnd = "\x00"
-	if x.Key == "" || (x.End != "" && x.End != noEnd && x.End <= x.Key) {
-		return fmt.Errorf("watch: the range contains no key")
-	}
-	if x.Start < 0 {
-		return fmt.Errorf("watch: start: revision %d is negative", x.Start)
-	}
-	if x.Window < 0 || x.Window > maxWindow {
-		return fmt.Errorf("watch: window: %d is not between 0 and %d", x.Window, maxWindow)
-	}
-	return nil
+	hasKeys := x.Key != "" && (x.End == "" || x.End == noEnd || x.End > x.Key)
+
+	return cmp.Or(
+		validate.That(hasKeys, "watch: the range contains no key"),
+		validate.That(x.Start >= 0, "watch: start: revision %d is negative", x.Start),
+		validate.Between("watch: window", x.Window, 0, maxWindow),
+	)
 }
 
 // String formats the watch as arguments of `etcdctl watch`, such as "k --rev=5 --prev-kv".

@@ -9,6 +9,7 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/internal/validate"
 )
 
 // Bank transfers money between accounts, each of which is a key, without ever changing the total. The client reads all
@@ -124,8 +125,10 @@ func (b *Bank) Clone() raftsim.Workload { return new(*b) }
 // Validate returns an error that names the first invalid field.
 func (b *Bank) Validate() error {
 	return cmp.Or(
-		checkBetween("accounts", int64(b.Accounts), 2, MaxAccounts), checkBetween("balance", b.Balance, 1, maxBalance),
-		checkNotEmpty("prefix", b.Prefix), checkNotNegative("transfers", b.Transfers),
+		validate.Between("accounts", b.Accounts, 2, MaxAccounts),
+		validate.Between("balance", b.Balance, 1, maxBalance),
+		validate.NotEmpty("prefix", b.Prefix),
+		validate.NotNegative("transfers", b.Transfers),
 	)
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/internal/validate"
 )
 
 // CASCounter increments a counter with compare-and-swap. The client reads the counter and writes the next number in a
@@ -67,7 +68,7 @@ func (c *CASCounter) valueAfter(request kv.TxnRequest, response kv.TxnResponse) 
 
 // Validate returns an error that names the first invalid field.
 func (c *CASCounter) Validate() error {
-	return cmp.Or(checkNotEmpty("key", c.Key), checkNotNegative("increments", c.Increments))
+	return cmp.Or(validate.NotEmpty("key", c.Key), validate.NotNegative("increments", c.Increments))
 }
 
 // Clone implements raftsim.Workload.

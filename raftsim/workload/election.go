@@ -6,6 +6,7 @@ import (
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/internal/validate"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
@@ -164,8 +165,11 @@ func (e *Election) Clone() raftsim.Workload { return new(*e) }
 // Validate returns an error that names the first invalid field.
 func (e *Election) Validate() error {
 	return cmp.Or(
-		checkNotEmpty("prefix", e.Prefix), checkTTL(e.TTL),
-		checkRange("term", e.Term), checkRange("pause", e.Pause), checkNotNegative("terms", e.Terms),
+		validate.NotEmpty("prefix", e.Prefix),
+		checkTTL(e.TTL),
+		validate.Field("term", e.Term.Validate()),
+		validate.Field("pause", e.Pause.Validate()),
+		validate.NotNegative("terms", e.Terms),
 	)
 }
 

@@ -6,6 +6,7 @@ import (
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/internal/validate"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
@@ -121,8 +122,11 @@ func (l *Lease) Clone() raftsim.Workload { return new(*l) }
 // Validate returns an error that names the first invalid field.
 func (l *Lease) Validate() error {
 	return cmp.Or(
-		checkNotEmpty("prefix", l.Prefix), checkTTL(l.TTL), checkRange("lifetime", l.Lifetime),
-		checkProbability("expire", l.Expire), checkNotNegative("rounds", l.Rounds),
+		validate.NotEmpty("prefix", l.Prefix),
+		checkTTL(l.TTL),
+		validate.Field("lifetime", l.Lifetime.Validate()),
+		validate.Probability("expire", l.Expire),
+		validate.NotNegative("rounds", l.Rounds),
 	)
 }
 

@@ -10,6 +10,7 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/internal/validate"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
@@ -164,8 +165,12 @@ func (l *Lock) Clone() raftsim.Workload { return new(*l) }
 // Validate returns an error that names the first invalid field.
 func (l *Lock) Validate() error {
 	return cmp.Or(
-		checkNotEmpty("key", l.Key), checkNotEmpty("resource", l.Resource), checkTTL(l.TTL), checkRange("work", l.Work),
-		checkNotNegative("writes", l.Writes), checkNotNegative("rounds", l.Rounds),
+		validate.NotEmpty("key", l.Key),
+		validate.NotEmpty("resource", l.Resource),
+		checkTTL(l.TTL),
+		validate.Field("work", l.Work.Validate()),
+		validate.NotNegative("writes", l.Writes),
+		validate.NotNegative("rounds", l.Rounds),
 	)
 }
 

@@ -7,6 +7,7 @@ import (
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/internal/validate"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
@@ -229,10 +230,13 @@ func (m *Mixed) Validate() error {
 	}
 
 	return cmp.Or(
-		checkBetween("keys", int64(m.Keys), 1, MaxMixedKeys), ttlErr,
-		checkNotEmpty("prefix", m.Prefix), checkProbability("serializable", m.Serializable),
-		checkProbability("compact", m.Compact),
-		checkProbability("leases", m.Leases), checkNotNegative("requests", m.Requests),
+		validate.Between("keys", m.Keys, 1, MaxMixedKeys),
+		ttlErr,
+		validate.NotEmpty("prefix", m.Prefix),
+		validate.Probability("serializable", m.Serializable),
+		validate.Probability("compact", m.Compact),
+		validate.Probability("leases", m.Leases),
+		validate.NotNegative("requests", m.Requests),
 	)
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/internal/validate"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
@@ -49,11 +50,11 @@ func (g *Register) Clone() raftsim.Workload { return new(*g) }
 // Validate returns an error that names the first invalid field.
 func (g *Register) Validate() error {
 	return cmp.Or(
-		checkNotNegative("keys", g.Keys),
-		checkProbability("writes", g.Writes),
-		checkProbability("serializable", g.Serializable),
-		checkBetween("value-size", int64(g.ValueSize), 0, MaxValueSize),
-		checkNotNegative("requests", g.Requests),
+		validate.NotNegative("keys", g.Keys),
+		validate.Probability("writes", g.Writes),
+		validate.Probability("serializable", g.Serializable),
+		validate.Between("value-size", g.ValueSize, 0, MaxValueSize),
+		validate.NotNegative("requests", g.Requests),
 	)
 }
 

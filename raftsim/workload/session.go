@@ -6,6 +6,7 @@ import (
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/internal/validate"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
@@ -144,3 +145,11 @@ func (s *session) String() string {
 
 // ttlDuration converts a lease's TTL from seconds to a simulated duration.
 func ttlDuration(ttl kv.TTL) unit.Time { return unit.Time(ttl) * unit.Second }
+
+// maxTTL limits the TTL of workloads' leases to one hour.
+const maxTTL = kv.TTL(unit.MaxDuration / unit.Second)
+
+// checkTTL returns an error unless ttl is between 1 and maxTTL seconds.
+func checkTTL(ttl kv.TTL) error {
+	return validate.That(1 <= ttl && ttl <= maxTTL, "ttl: %d s is not between 1 and %d", ttl, maxTTL)
+}
