@@ -165,13 +165,9 @@ func (w *World) checkResponses() {
 	c.roundIndex = w.host(w.Leader()).replica.Node().Last().Index
 
 	if p := c.pending[0]; c.round >= p.round+maxResponseRounds {
-		w.violate(property.Responsiveness, []raft.ID{p.member}, "there was no fault, but %s", w.formatPending(p))
+		op := w.record.Op(p.attempt.opIndex())
+		w.violate(property.Responsiveness, []raft.ID{p.member},
+			"there was no fault, but %s has not responded to client %s's request at %v: %v",
+			raft.Name(p.member), op.Name, op.Called, op.Request)
 	}
-}
-
-// formatPending describes the unanswered request p for a violation message.
-func (w *World) formatPending(p pendingRequest) string {
-	op := w.record.Op(p.attempt.opIndex())
-	return fmt.Sprintf("%s has not responded to client %s's request at %v: %v",
-		raft.Name(p.member), op.Name, op.Called, op.Request)
 }

@@ -2,6 +2,7 @@ package raftsim
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim/action"
@@ -145,6 +146,20 @@ func (w *World) resolveTarget(t action.Target) *host {
 		return nil
 	}
 	return w.host(id)
+}
+
+// resolveTargets returns a copy of group in which action.Leader is replaced by the leader's ID. If a target selects no
+// member, the Cause says why.
+func (w *World) resolveTargets(group []action.Target) ([]action.Target, trace.Cause) {
+	group = slices.Clone(group) // the schedule is shared
+	for i, t := range group {
+		h := w.resolveTarget(t)
+		if h == nil {
+			return nil, missingTargetCause(t)
+		}
+		group[i] = action.Target(h.id)
+	}
+	return group, trace.NoCause
 }
 
 // onMember runs an action's body fn on the member that t selects. It returns fn's result, or the reason why t selects

@@ -125,23 +125,18 @@ func (w *World) resolveLinks(groupA, groupB []action.Target, oneWay bool) (s net
 }
 
 // resolveSet converts group to a set of member IDs. If a target selects no member, the Cause says why.
-func (w *World) resolveSet(group []action.Target) (network.MemberSet, trace.Cause) {
-	set := network.MemberSet(0)
+func (w *World) resolveSet(group []action.Target) (set network.MemberSet, cause trace.Cause) {
+	group, cause = w.resolveTargets(group)
 	for _, t := range group {
-		h := w.resolveTarget(t)
-		if h == nil {
-			return 0, missingTargetCause(t)
-		}
-		set |= 1 << h.id
+		set |= 1 << t
 	}
-	return set, trace.NoCause
+	return set, cause
 }
 
 // targetsOf lists the existing members in set as action targets, in order of ID.
-func (w *World) targetsOf(set network.MemberSet) []action.Target {
-	var list []action.Target
-	for i := range w.hosts {
-		if id := w.hosts[i].id; !w.hosts[i].absent && set.Has(id) {
+func (w *World) targetsOf(set network.MemberSet) (list []action.Target) {
+	for _, id := range w.MemberIDs() {
+		if set.Has(id) {
 			list = append(list, action.Target(id))
 		}
 	}
@@ -158,7 +153,7 @@ func (w *World) isIsolated(id raft.ID) bool {
 			continue
 		}
 		all++
-		if other.id != id && !w.network.IsBlocked(id, other.id) && !w.network.IsBlocked(other.id, id) {
+		if other.id != id && w.network.IsOpen(id, other.id) {
 			reached++
 		}
 	}

@@ -3,6 +3,7 @@ package raftsim
 import (
 	"errors"
 
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/internal/property"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim/trace"
@@ -24,7 +25,7 @@ func (w *World) openReplica(h *host) (*replica.Replica, replica.OpenReport, erro
 	}
 
 	switch {
-	case w.safety.ToleratesLoss(h.id, r.Node(), w.configsInUse()):
+	case w.safety.ToleratesLoss(h.id, r.Node(), lists.Map(w.currentCores(), replica.Core.Members)):
 		term, index := w.safety.AcceptLoss(h.id, r.Node())
 		w.emit(trace.Event{Kind: trace.DataLossUndetected, Member: h.id, Term: term, Index: index})
 	case w.allowBeyondModel(h, "it lost acknowledged state without detecting it", property.Amnesia):
@@ -43,14 +44,14 @@ func (w *World) openReplica(h *host) (*replica.Replica, replica.OpenReport, erro
 	return r, report, nil
 }
 
-// configsInUse returns the Raft membership configuration as each member of the current cluster sees it.
-func (w *World) configsInUse() (configs []raft.Configuration) {
+// currentCores returns the Raft nodes of the current cluster's members, including those that are down.
+func (w *World) currentCores() (cores []replica.Core) {
 	for i := range w.hosts {
-		if n := w.hosts[i].core(); n != nil && !w.isAbandoned(&w.hosts[i]) {
-			configs = append(configs, n.Members())
+		if h := &w.hosts[i]; h.core() != nil && !w.isAbandoned(h) {
+			cores = append(cores, h.core())
 		}
 	}
-	return configs
+	return cores
 }
 
 // isAwareOfLoss reports whether member h, which lost data on disk, noticed all of that loss when it restarted. r and

@@ -14,20 +14,16 @@ func (w *World) sendMessage(from, to raft.ID, m raft.Message) {
 		return // the member does not exist
 	}
 
-	id := w.network.NextID()
-	term := m.MessageTerm()
-	e := trace.Event{Kind: trace.MessageSent, Member: from, Peer: to, Term: term, Message: m, N: id, Sent: w.now}
-	w.emit(e)
+	x := scheduledEvent{kind: doDeliver, from: from, member: to, number: w.network.NextID(), sent: w.now, message: m}
+	w.traceMessage(trace.MessageSent, &x, trace.NoCause)
 
 	route := w.network.Route(w.departure(w.host(from)), from, to, m)
 	if route.Dropped != trace.NoCause {
-		e.Kind = trace.MessageDropped
-		e.Cause = route.Dropped
-		w.emit(e)
+		w.traceDrop(&x, route.Dropped)
 		return
 	}
 
-	x := scheduledEvent{kind: doDeliver, from: from, member: to, number: id, sent: w.now, message: m, name: route.Name}
+	x.name = route.Name
 	w.queue.add(route.Arrival, x)
 	if route.DuplicateArrival != 0 {
 		w.duplicateMessage(x, route.DuplicateArrival)
@@ -63,10 +59,9 @@ func (w *World) sendHeartbeat(from, to raft.ID, m raft.Message) {
 // duplicateMessage schedules a copy of the in-flight Raft message x, with a new ID, to arrive at the given time.
 func (w *World) duplicateMessage(x scheduledEvent, at unit.Time) {
 	x.number = w.network.NextID()
-	w.emit(trace.Event{
-		Kind: trace.MessageSent, Member: x.from, Peer: x.member, Term: x.message.MessageTerm(), Message: x.message,
-		N: x.number, Cause: trace.CauseDuplicate, Sent: w.now,
-	})
+	traced := x
+	traced.sent = w.now // the trace shows when the copy is made
+	w.traceMessage(trace.MessageSent, &traced, trace.CauseDuplicate)
 	w.queue.add(at, x)
 }
 
@@ -77,27 +72,17 @@ func (w *World) deliverMessage(x scheduledEvent) {
 		return
 	}
 
-	e := trace.Event{
-		Kind: trace.MessageDelivered, Member: x.from, Peer: x.member,
-		Term: x.message.MessageTerm(), Message: x.message, N: x.number, Sent: x.sent,
-	}
-
 	// The sender may have moved to the new cluster while its message was in flight.
 	predatesCluster := w.cluster > 0 && to.cluster == w.cluster && x.sent <= w.clusterCreatedAt
 	switch {
 	case w.network.IsBlocked(x.from, x.member):
-		e.Kind = trace.MessageDropped
-		e.Cause = trace.CausePartition
+		w.traceDrop(&x, trace.CausePartition)
 	case to.replica == nil:
-		e.Kind = trace.MessageDropped
-		e.Cause = trace.CauseDown
+		w.traceDrop(&x, trace.CauseDown)
 	case w.host(x.from).cluster != to.cluster, predatesCluster:
-		e.Kind = trace.MessageDropped
-		e.Cause = trace.CauseOtherCluster
-	}
-
-	w.emit(e)
-	if e.Kind == trace.MessageDelivered {
+		w.traceDrop(&x, trace.CauseOtherCluster)
+	default:
+		w.traceMessage(trace.MessageDelivered, &x, trace.NoCause)
 		w.settle.allowForLateMessage(x.sent)
 		w.stepMember(to, replica.Receive{From: x.from, Message: x.message})
 	}
@@ -134,8 +119,13 @@ func (w *World) resetDataStream(from, to raft.ID, cause trace.Cause) {
 
 // traceDrop reports that the message in flight x is dropped.
 func (w *World) traceDrop(x *scheduledEvent, cause trace.Cause) {
+	w.traceMessage(trace.MessageDropped, x, cause)
+}
+
+// traceMessage emits an event of the given kind about the Raft message x.
+func (w *World) traceMessage(kind trace.Kind, x *scheduledEvent, cause trace.Cause) {
 	w.emit(trace.Event{
-		Kind: trace.MessageDropped, Member: x.from, Peer: x.member, Term: x.message.MessageTerm(),
+		Kind: kind, Member: x.from, Peer: x.member, Term: x.message.MessageTerm(),
 		Message: x.message, N: x.number, Cause: cause, Sent: x.sent,
 	})
 }

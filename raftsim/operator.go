@@ -147,9 +147,7 @@ func (w *World) dropSupersededChange() {
 			o.changes[0] = a
 			// i counts from the second change, so a was at i+1.
 			o.changes = slices.Delete(o.changes, i+1, i+2)
-			o.ticket = 0
-			o.startedAt = w.now
-			o.reported = nil
+			o.startOver(w.now)
 			return
 		}
 	}
@@ -216,11 +214,9 @@ func laggingLearners(leader *raft.State) (lagging []raft.ID) {
 // newestConfig returns the newest configuration in the log of any member, committed or not.
 func (w *World) newestConfig() raft.Configuration {
 	newest := raft.State{Members: w.safety.Config()}
-	for i := range w.hosts {
-		if n := w.hosts[i].core(); n != nil && !w.isAbandoned(&w.hosts[i]) {
-			if s := n.State(); s.MembersAt > newest.MembersAt {
-				newest = s
-			}
+	for _, n := range w.currentCores() {
+		if s := n.State(); s.MembersAt > newest.MembersAt {
+			newest = s
 		}
 	}
 	return newest.Members
@@ -229,22 +225,11 @@ func (w *World) newestConfig() raft.Configuration {
 // isChangeComplete reports whether the committed configuration reflects membership change a, whoever requested it.
 func (w *World) isChangeComplete(a action.Reconfigure) bool {
 	members := w.safety.Config()
-	for _, t := range slices.Concat(a.Add, a.AddVoter, a.Promote) {
-		if !members.IsVoter(raft.ID(t)) {
-			return false
-		}
-	}
-	for _, t := range a.AddLearner {
-		if !members.IsMember(raft.ID(t)) {
-			return false
-		}
-	}
-	for _, t := range a.Remove {
-		if members.IsMember(raft.ID(t)) {
-			return false
-		}
-	}
-	return true
+	change := a.Change()
+
+	missingVoters := lists.Without(slices.Concat(change.Add, change.AddVoter, change.Promote), members.IsVoter)
+	missingLearners := lists.Without(change.AddLearner, members.IsMember)
+	return len(missingVoters)+len(missingLearners) == 0 && !slices.ContainsFunc(change.Remove, members.IsMember)
 }
 
 // handleOperatorReply handles err, the leader's result for the membership change request whose ID is ticket. After a
@@ -279,8 +264,13 @@ func (w *World) handleOperatorReply(ticket uint64, err error) {
 func (w *World) finishChange() {
 	o := &w.operator
 	o.changes = o.changes[1:]
+	o.startOver(w.now)
+}
+
+// startOver forgets the work on the previous change, because another one has become the first.
+func (o *operator) startOver(now unit.Time) {
 	o.ticket = 0
-	o.startedAt = w.now
+	o.startedAt = now
 	o.reported = nil
 }
 
@@ -297,15 +287,10 @@ func (w *World) execReconfigure(a action.Reconfigure) (skipReason trace.Cause) {
 		return trace.CauseTooMany
 	}
 
-	a.Promote, a.Remove = slices.Clone(a.Promote), slices.Clone(a.Remove) // the schedule is shared
 	// Resolve Leader now, so that the change keeps its meaning across elections.
-	for _, list := range [][]action.Target{a.Promote, a.Remove} {
-		for i, t := range list {
-			h := w.resolveTarget(t)
-			if h == nil {
-				return missingTargetCause(t)
-			}
-			list[i] = action.Target(h.id)
+	for _, list := range []*[]action.Target{&a.Promote, &a.Remove} {
+		if *list, skipReason = w.resolveTargets(*list); skipReason != trace.NoCause {
+			return skipReason
 		}
 	}
 
@@ -322,7 +307,7 @@ func (w *World) execReconfigure(a action.Reconfigure) (skipReason trace.Cause) {
 
 // duplicateMemberCause returns why the already used member id can't be added again.
 func (w *World) duplicateMemberCause(id raft.ID) trace.Cause {
-	if w.safety.Config().IsMember(id) || w.operator.hasPendingAdd(id) {
+	if w.isMember(id) {
 		return trace.CauseExists
 	}
 	if w.host(id).removedAt == 0 {

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/internal/property"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/machine"
@@ -125,18 +126,11 @@ func (w *World) execRestoreSnapshot(a action.RestoreSnapshot) (skipReason trace.
 		return trace.CauseOtherCluster // an earlier recovery has discarded entries that the backup contains
 	}
 
-	var members raft.Configuration
-	a.Members = slices.Clone(a.Members) // the schedule is shared
-	for i, t := range a.Members {
-		h := w.resolveTarget(t)
-		if h == nil {
-			return missingTargetCause(t)
-		}
-		a.Members[i] = action.Target(h.id)
-		members.Voters = append(members.Voters, h.id)
+	if a.Members, skipReason = w.resolveTargets(a.Members); skipReason != trace.NoCause {
+		return skipReason
 	}
-	slices.Sort(members.Voters)
-	members.Voters = slices.Compact(members.Voters)
+	isRestored := func(id raft.ID) bool { return slices.Contains(a.Members, action.Target(id)) }
+	members := raft.Configuration{Voters: lists.Filter(w.MemberIDs(), isRestored)}
 
 	w.traceAction(a)
 	w.restoreBackup(b, members, a.Bump)

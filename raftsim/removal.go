@@ -78,8 +78,7 @@ func (w *World) connectRemovedMember(x scheduledEvent) {
 	for i := range w.hosts {
 		other := &w.hosts[i]
 		knows := other != h && other.isResponsive() && other.replica.Applied() >= h.removedAt
-		reachable := !w.network.IsBlocked(h.id, other.id) && !w.network.IsBlocked(other.id, h.id)
-		if mayLearn && knows && reachable && w.connectsTo(h, other) {
+		if mayLearn && knows && w.network.IsOpen(h.id, other.id) && w.connectsTo(h, other) {
 			w.stopRemovedMember(h, other.id)
 			return
 		}

@@ -70,7 +70,7 @@ func largeEntries(n replica.Core, e *replica.Effects) (list []string) {
 // scheduleSyncEnd schedules x, the completion of an fsync on h's disk, after a random latency, which it returns.
 // syncID must differ for each of h's fsyncs, because it seeds that latency.
 func (w *World) scheduleSyncEnd(h *host, syncID uint64, x scheduledEvent) unit.Time {
-	k := random.Key{Purpose: random.DiskWrite, From: uint16(h.id), Term: uint64(h.incarnation), Ordinal: syncID}
+	k := h.diskKey(random.DiskWrite, syncID)
 	duration := w.rng.Duration(k, w.config.Disk.Write)
 	k.Purpose = random.DiskSync
 	duration += w.rng.Duration(k, w.config.Disk.Sync)
@@ -81,6 +81,11 @@ func (w *World) scheduleSyncEnd(h *host, syncID uint64, x scheduledEvent) unit.T
 	x.sent = w.now
 	w.queue.add(w.now+duration, x)
 	return duration
+}
+
+// diskKey identifies a random choice about h's disk. ordinal numbers the choices since the member last started.
+func (h *host) diskKey(purpose random.Purpose, ordinal uint64) random.Key {
+	return random.Key{Purpose: purpose, From: uint16(h.id), Term: uint64(h.incarnation), Ordinal: ordinal}
 }
 
 // snapshotOrdinalBase is added to the numbers that seed the random latencies of snapshot fsyncs, to keep them distinct
@@ -213,9 +218,7 @@ func (w *World) powerLoss(h *host, torn bool) {
 	var kept func(i, n int) int
 	if torn {
 		kept = func(i, n int) int {
-			k := random.Key{
-				Purpose: random.TornWrite, From: uint16(h.id), Term: uint64(h.incarnation), Ordinal: uint64(i),
-			}
+			k := h.diskKey(random.TornWrite, uint64(i))
 			return n - int(w.rng.Choose(k, uint64(n)+1))
 		}
 	}
@@ -224,10 +227,7 @@ func (w *World) powerLoss(h *host, torn bool) {
 
 // sectorLoss returns a function that randomly decides whether a crash or failed fsync loses h's i-th unsynced sector.
 func (w *World) sectorLoss(h *host) func(i int) bool {
-	return func(i int) bool {
-		k := random.Key{Purpose: random.SectorLoss, From: uint16(h.id), Term: uint64(h.incarnation), Ordinal: uint64(i)}
-		return w.rng.Choose(k, 2) == 1
-	}
+	return func(i int) bool { return w.rng.Choose(h.diskKey(random.SectorLoss, uint64(i)), 2) == 1 }
 }
 
 // errSync is reported when an injected disk fault makes an fsync fail.

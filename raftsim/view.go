@@ -103,7 +103,7 @@ func (in Inspector) StartedAt(id raft.ID) (unit.Time, bool) {
 // IsReachable reports whether member from can expect a response from member to. That's the case if to is responsive and
 // no partition blocks either direction.
 func (in Inspector) IsReachable(from, to raft.ID) bool {
-	return in.IsResponsive(to) && !in.IsBlocked(from, to) && !in.IsBlocked(to, from)
+	return in.IsResponsive(to) && in.world.network.IsOpen(from, to)
 }
 
 // LastStepped returns the member whose replica has most recently handled an input, or 0 if none has.

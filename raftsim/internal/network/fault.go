@@ -54,6 +54,9 @@ func (n *Network) Heal(s LinkSet) {
 // IsBlocked reports whether a partition blocks the link from one member to another.
 func (n *Network) IsBlocked(from, to raft.ID) bool { return n.link(from, to).blocked }
 
+// IsOpen reports whether no partition blocks either direction between two members.
+func (n *Network) IsOpen(a, b raft.ID) bool { return !n.IsBlocked(a, b) && !n.IsBlocked(b, a) }
+
 // SetLink gives the links in s their own latency, loss and bandwidth settings, or restores the defaults if settings
 // is nil.
 func (n *Network) SetLink(now unit.Time, s LinkSet, settings *action.Link) {
