@@ -5,28 +5,12 @@ import (
 	"github.com/castaway-kv/castaway/kv/codec"
 )
 
-// The codecs of the lists in a Log. They pack an Op to about a sixth of its size in memory.
-type (
-	opCodec       = blockCodec[Op, opLayout]
-	appliedCodec  = blockCodec[appliedEntry, appliedLayout]
-	indexCodec    = blockCodec[int32, indexLayout]
-	endCodec      = blockCodec[End, endLayout]
-	expiryCodec   = blockCodec[LeaseExpiry, expiryLayout]
-	streamCodec   = blockCodec[WatchStream, streamLayout]
-	deliveryCodec = blockCodec[Delivery, deliveryLayout]
-)
-
-// layout describes the binary form of a type of record.
-type layout[T any] interface {
-	// code encodes or decodes a record. Times and indexes may be relative to the previous record of the block.
-	code(c *codec.Coder, record, previous *T)
-}
-
-// blockCodec is the cow.Codec for records with the layout L.
-type blockCodec[T any, L layout[T]] struct{ layout L }
+// blockCodec is a cow.Codec for the lists in a Log, which packs an Op to about a sixth of its size in memory. The
+// function encodes or decodes one record. Times and indexes may be relative to the previous record of the block.
+type blockCodec[T any] func(c *codec.Coder, record, previous *T)
 
 // Pack implements cow.Codec.
-func (b blockCodec[T, L]) Pack(records []T) cow.Block {
+func (b blockCodec[T]) Pack(records []T) cow.Block {
 	c := codec.NewEncoder(make([]byte, 0, 2048))
 	b.code(&c, records)
 	// Errors are not encoded. They stay in memory, next to the bytes.
@@ -34,7 +18,7 @@ func (b blockCodec[T, L]) Pack(records []T) cow.Block {
 }
 
 // Unpack implements cow.Codec.
-func (b blockCodec[T, L]) Unpack(block cow.Block) []T {
+func (b blockCodec[T]) Unpack(block cow.Block) []T {
 	c := codec.NewDecoder(block.Bytes)
 	c.Errors = block.Rest
 	records := b.code(&c, nil)
@@ -45,18 +29,16 @@ func (b blockCodec[T, L]) Unpack(block cow.Block) []T {
 }
 
 // code encodes or decodes records, depending on c, and returns them. For decoding, pass nil.
-func (b blockCodec[T, L]) code(c *codec.Coder, records []T) []T {
+func (b blockCodec[T]) code(c *codec.Coder, records []T) []T {
 	previous := new(T)
 	for i := range c.List(&records) {
-		b.layout.code(c, &records[i], previous)
+		b(c, &records[i], previous)
 		previous = &records[i]
 	}
 	return records
 }
 
-type opLayout struct{}
-
-func (opLayout) code(c *codec.Coder, o, previous *Op) {
+var opCodec blockCodec[Op] = func(c *codec.Coder, o, previous *Op) {
 	c.Int(&o.Client)
 	c.Delta(&o.Call, previous.Call)
 	c.Delta(&o.Return, o.Call)
@@ -88,9 +70,7 @@ func (opLayout) code(c *codec.Coder, o, previous *Op) {
 	}
 }
 
-type appliedLayout struct{}
-
-func (appliedLayout) code(c *codec.Coder, a, previous *appliedEntry) {
+var appliedCodec blockCodec[appliedEntry] = func(c *codec.Coder, a, previous *appliedEntry) {
 	c.Delta(&a.Index, previous.Index)
 	c.Delta(&a.Revision, previous.Revision)
 	c.Delta(&a.Op, previous.Op)
@@ -101,29 +81,21 @@ func (appliedLayout) code(c *codec.Coder, a, previous *appliedEntry) {
 	}
 }
 
-type indexLayout struct{}
+var indexCodec blockCodec[int32] = func(c *codec.Coder, op, previous *int32) { c.Delta(op, *previous) }
 
-func (indexLayout) code(c *codec.Coder, op, previous *int32) { c.Delta(op, *previous) }
-
-type endLayout struct{}
-
-func (endLayout) code(c *codec.Coder, e, previous *End) {
+var endCodec blockCodec[End] = func(c *codec.Coder, e, previous *End) {
 	c.Int(&e.LogicalTime)
 	c.Delta(&e.Op, previous.Op)
 	c.Int(&e.Stream)
 }
 
-type expiryLayout struct{}
-
-func (expiryLayout) code(c *codec.Coder, e, _ *LeaseExpiry) {
+var expiryCodec blockCodec[LeaseExpiry] = func(c *codec.Coder, e, _ *LeaseExpiry) {
 	c.Int(&e.Lease)
 	c.Int(&e.Index)
 	c.Int(&e.At)
 }
 
-type streamLayout struct{}
-
-func (streamLayout) code(c *codec.Coder, s, _ *WatchStream) {
+var streamCodec blockCodec[WatchStream] = func(c *codec.Coder, s, _ *WatchStream) {
 	c.Int(&s.Client)
 	c.Text(&s.Name)
 	c.Int(&s.Member)
@@ -143,9 +115,7 @@ func (streamLayout) code(c *codec.Coder, s, _ *WatchStream) {
 	c.Flag(&r.NoDelete)
 }
 
-type deliveryLayout struct{}
-
-func (deliveryLayout) code(c *codec.Coder, d, _ *Delivery) {
+var deliveryCodec blockCodec[Delivery] = func(c *codec.Coder, d, _ *Delivery) {
 	c.Int(&d.Client)
 	c.Int(&d.Stream)
 	c.Int(&d.Member)

@@ -61,13 +61,13 @@ func anyOp() *rapid.Generator[Op] {
 }
 
 func TestCodecs(t *testing.T) {
-	rapid.Check(t, roundTrips(indexCodec{}, rapid.Int32()))
-	rapid.Check(t, roundTrips(endCodec{}, rapid.Make[End]()))
-	rapid.Check(t, roundTrips(expiryCodec{}, rapid.Make[LeaseExpiry]()))
-	rapid.Check(t, roundTrips(streamCodec{}, rapid.Make[WatchStream]()))
-	rapid.Check(t, roundTrips(deliveryCodec{}, rapid.Make[Delivery]()))
-	rapid.Check(t, roundTrips(opCodec{}, anyOp()))
-	rapid.Check(t, roundTrips(opCodec{}, rapid.OneOf(
+	rapid.Check(t, roundTrips(indexCodec, rapid.Int32()))
+	rapid.Check(t, roundTrips(endCodec, rapid.Make[End]()))
+	rapid.Check(t, roundTrips(expiryCodec, rapid.Make[LeaseExpiry]()))
+	rapid.Check(t, roundTrips(streamCodec, rapid.Make[WatchStream]()))
+	rapid.Check(t, roundTrips(deliveryCodec, rapid.Make[Delivery]()))
+	rapid.Check(t, roundTrips(opCodec, anyOp()))
+	rapid.Check(t, roundTrips(opCodec, rapid.OneOf(
 		opWith[kv.CompactResponse](), opWith[kv.LeaseGrantResponse](), opWith[kv.LeaseRevokeResponse](),
 		opWith[kv.LeaseKeepAliveResponse](), opWith[kv.LeaseTimeToLiveResponse](), opWith[kv.LeaseListResponse](),
 		opWith[kv.AlarmResponse](), opWith[kv.CommandResponse](),
