@@ -47,10 +47,7 @@ func readBugs() []Bug {
 			Summary: "A leader still trusts its lease after starting a leadership transfer, even though its " +
 				"successor may already have taken over.",
 			apply: func(c *raftsim.Config) {
-				c.Options.PreVote = true
-				c.Options.CheckQuorum = true
-				c.Options.Stickiness = true
-				c.Options.LeaseRead = true
+				enableLeaseReads(&c.Options)
 				c.Rules.Raft.TransferEndsLease = never
 			},
 		},
@@ -61,14 +58,19 @@ func readBugs() []Bug {
 			Summary: "A leader lease doesn't allow for clock drift, so a leader with a slow clock trusts it for " +
 				"too long.",
 			apply: func(c *raftsim.Config) {
-				c.Options.PreVote = true
-				c.Options.CheckQuorum = true
-				c.Options.Stickiness = true
-				c.Options.LeaseRead = true
+				enableLeaseReads(&c.Options)
 				c.Rules.Raft.LeaseHolds = func(leaseStart, now, electionTimeout time.Duration, _ int64) bool {
 					return now < leaseStart+electionTimeout
 				}
 			},
 		},
 	}
+}
+
+// enableLeaseReads turns on lease reads and the options that they rely on.
+func enableLeaseReads(o *raft.Options) {
+	o.PreVote = true
+	o.CheckQuorum = true
+	o.Stickiness = true
+	o.LeaseRead = true
 }

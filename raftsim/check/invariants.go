@@ -134,8 +134,7 @@ func (v *invariantChecker) declare(x raftsim.Invariant) {
 	i := slices.IndexFunc(v.declared, func(s workloadInvariant) bool { return s.Name == x.Name })
 	if i < 0 {
 		i = len(v.declared)
-		result := InvariantResult{Property: unchecked(x.Name)}
-		v.declared = append(v.declared, workloadInvariant{InvariantResult: result})
+		v.declared = append(v.declared, workloadInvariant{Property: unchecked(x.Name)})
 	}
 	v.declared[i].observers = append(v.declared[i].observers, x.Observe)
 }

@@ -52,32 +52,25 @@ var operators = [][]string{
 	{"*", "×", "//", "/", "%"},
 }
 
-// synonyms has the other spellings of operators.
-var synonyms = []struct{ spelling, operator string }{
-	{"||", "or"},
-	{"OR", "or"},
-	{"∨", "or"},
-	{"&&", "and"},
-	{"AND", "and"},
-	{"∧", "and"},
-	{"−", "-"},
-	{"×", "*"},
-	{"===", "=="},
-	{"=", "=="},
-	{"is", "=="},
-	{"!==", "!="},
-	{"≠", "!="},
-	{"is not", "!="},
-	{"≤", "<="},
-	{"≥", ">="},
-}
-
 // canonicalOperator returns the spelling of an operator that apply and compute use.
 func canonicalOperator(spelling string) string {
-	for i := range synonyms {
-		if synonyms[i].spelling == spelling {
-			return synonyms[i].operator
-		}
+	switch spelling {
+	case "||", "OR", "∨":
+		return "or"
+	case "&&", "AND", "∧":
+		return "and"
+	case "−":
+		return "-"
+	case "×":
+		return "*"
+	case "===", "=", "is":
+		return "=="
+	case "!==", "≠", "is not":
+		return "!="
+	case "≤":
+		return "<="
+	case "≥":
+		return ">="
 	}
 	return spelling
 }

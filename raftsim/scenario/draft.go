@@ -157,10 +157,7 @@ func (d Draft) WithoutKeywords(keywords ...string) Draft {
 // Edit returns d with each statement replaced by the result of edit, which must keep the keyword and the time.
 func (d Draft) Edit(edit func(Statement) Statement) Draft {
 	for _, section := range []*[]Statement{&d.Setup, &d.Timed, &d.Checks} {
-		*section = slices.Clone(*section)
-		for i, st := range *section {
-			(*section)[i] = edit(st)
-		}
+		*section = lists.Map(*section, edit)
 	}
 	return d
 }

@@ -77,7 +77,7 @@ func clockSentence(a action.Action) string {
 	switch a := a.(type) {
 	case action.ClockRate:
 		if a.Rate == 0 {
-			return fmt.Sprintf("%s's clock runs at normal speed", formatMember(a.Member))
+			return formatMember(a.Member) + "'s clock runs at normal speed"
 		}
 		return fmt.Sprintf("%s's clock runs %s", formatMember(a.Member), FormatClockRate(a.Rate))
 	case action.ClockJump:
@@ -129,9 +129,9 @@ func diskSentence(a action.Action) string {
 		}
 		return fmt.Sprintf("%s has only %s left", disk, unit.FormatSize(a.Bytes))
 	case action.FailSync:
-		return fmt.Sprintf("%s's next fsync will fail", formatMember(a.Member))
+		return formatMember(a.Member) + "'s next fsync will fail"
 	case action.LoseSync:
-		return fmt.Sprintf("%s's next fsync will report success but save nothing", formatMember(a.Member))
+		return formatMember(a.Member) + "'s next fsync will report success but save nothing"
 	case action.FlipBit:
 		return fmt.Sprintf("a bit flips in %s's %v", formatMember(a.Member), a.Part)
 	case action.UnreadableSector:
@@ -140,13 +140,13 @@ func diskSentence(a action.Action) string {
 		return fmt.Sprintf("a bit flips silently in the value of %s in the store of %s",
 			kv.Quote(a.Key), formatMember(a.Member))
 	case action.CopyDisk:
-		return fmt.Sprintf("%s's files are copied", formatMember(a.Member))
+		return formatMember(a.Member) + "'s files are copied"
 	case action.RevertDisk:
 		return formatMember(a.Member) + " is stopped, and its files are reverted to their copy"
 	case action.RepairDisk:
-		return fmt.Sprintf("%s's disk is repaired", formatMember(a.Member))
+		return formatMember(a.Member) + "'s disk is repaired"
 	case action.Wipe:
-		return fmt.Sprintf("%s's disk is wiped", formatMember(a.Member))
+		return formatMember(a.Member) + "'s disk is wiped"
 	}
 	return ""
 }

@@ -101,9 +101,7 @@ func TouchesKey(r kv.Request, key string) bool {
 		return r.Contains(key)
 	case kv.TxnRequest:
 		return slices.ContainsFunc(r.Success, touch) || slices.ContainsFunc(r.Failure, touch) ||
-			slices.ContainsFunc(r.Compare, func(c kv.Compare) bool {
-				return kv.Span{Key: c.Key, End: c.End}.Contains(key)
-			})
+			slices.ContainsFunc(r.Compare, func(c kv.Compare) bool { return c.Span().Contains(key) })
 	default:
 		return false
 	}

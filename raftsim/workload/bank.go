@@ -39,13 +39,11 @@ const maxBalance = 1 << 40
 // Next implements raftsim.Workload. It returns the next request, or false when the client is done.
 func (b *Bank) Next(t *raftsim.Turn) (kv.Request, bool) {
 	if t.Last != nil {
-		switch response := t.Last.Response.(type) {
-		case kv.RangeResponse:
+		if response, isRead := t.Last.Response.(kv.RangeResponse); isRead {
 			return b.afterRead(t, response)
-		default:
-			if b.isTransfer(t.Last.Request) && mayHaveSucceeded(t.Last) {
-				b.completed++
-			}
+		}
+		if b.isTransfer(t.Last.Request) && mayHaveSucceeded(t.Last) {
+			b.completed++
 		}
 	}
 

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/internal/validate"
@@ -199,7 +200,7 @@ func (m *Mixed) leaseRequest(t *raftsim.Turn) kv.Request {
 	if len(m.leases) == 0 || kind == 0 {
 		id := kv.LeaseID(t.ID())
 		// Keep the newest maxMixedLeases IDs, in a new slice because clones share the old one.
-		m.leases = append(slices.Clone(m.leases[max(0, len(m.leases)-maxMixedLeases+1):]), id)
+		m.leases = append(slices.Clone(lists.Last(m.leases, maxMixedLeases-1)), id)
 		return kv.LeaseGrantRequest{ID: id, TTL: m.TTL}
 	}
 

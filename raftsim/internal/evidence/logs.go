@@ -69,7 +69,7 @@ func (s *Snapshot) logsTable(indexes []raft.Index) trace.Table {
 		Legend: "(*) not synced yet, (s) only in the snapshot, (-) no entry, (?) unreadable",
 	}
 	for _, m := range s.Members {
-		t.Rows = append(t.Rows, []string{raft.Name(m.ID)})
+		addRow(&t, raft.Name(m.ID))
 	}
 	addColumn := func(heading string, cell func(*Member) string) {
 		t.Header = append(t.Header, heading)
@@ -128,11 +128,10 @@ func (s *Snapshot) entriesTable(indexes []raft.Index) trace.Table {
 				status = commit
 				lacksCommitRow = false
 			}
-			t.Rows = append(t.Rows,
-				[]string{fmt.Sprint(i), fmt.Sprint(e.Term), status, raft.Names(holders[e]), formatContents(&e)})
+			addRow(&t, i, e.Term, status, raft.Names(holders[e]), formatContents(&e))
 		}
 		if lacksCommitRow {
-			t.Rows = append(t.Rows, []string{fmt.Sprint(i), fmt.Sprint(c.EntryTerm), commit, emptyCell, emptyCell})
+			addRow(&t, i, c.EntryTerm, commit, emptyCell, emptyCell)
 		}
 	}
 	return t

@@ -37,20 +37,20 @@ func (s *Snapshot) membersTable() trace.Table {
 			vote = raft.Name(m.Vote)
 		}
 
-		row := []string{raft.Name(member.ID), member.formatState()}
+		row := []any{raft.Name(member.ID), member.formatState()}
 		if member.Node != nil {
-			row = append(row, fmt.Sprint(m.Term), vote, fmt.Sprint(m.Snapshot), fmt.Sprint(m.Last.Index))
+			row = append(row, m.Term, vote, m.Snapshot, m.Last.Index)
 		}
 		if member.Replica != nil {
-			row = append(row, fmt.Sprint(member.Synced), fmt.Sprint(m.Commit), fmt.Sprint(member.Replica.Applied()))
+			row = append(row, member.Synced, m.Commit, member.Replica.Applied())
 		} else {
 			t.Legend = "A member that is down is shown as it would restart from its files."
 		}
-		row = append(row, slices.Repeat([]string{emptyCell}, numColumns-len(row))...)
+		row = append(row, slices.Repeat([]any{emptyCell}, numColumns-len(row))...)
 		if showsVoters {
 			row = append(row, formatVoters(&m.Members))
 		}
-		t.Rows = append(t.Rows, row)
+		addRow(&t, row...)
 	}
 	return t
 }
@@ -67,10 +67,7 @@ func (s *Snapshot) followersTable() trace.Table {
 			continue
 		}
 		for _, f := range m.state().Followers {
-			t.Rows = append(t.Rows, []string{
-				raft.Name(m.ID), raft.Name(f.ID),
-				fmt.Sprint(f.Next), fmt.Sprint(f.Match), fmt.Sprint(f.Inflight), f.State,
-			})
+			addRow(&t, raft.Name(m.ID), raft.Name(f.ID), f.Next, f.Match, f.Inflight, f.State)
 		}
 	}
 	return t
@@ -81,7 +78,7 @@ func (s *Snapshot) startErrorsTable() trace.Table {
 	t := trace.Table{Title: "Members that can't start"}
 	for _, m := range s.Members {
 		if m.StartError != nil {
-			t.Rows = append(t.Rows, []string{raft.Name(m.ID), m.StartError.Error()})
+			addRow(&t, raft.Name(m.ID), m.StartError.Error())
 		}
 	}
 	return t

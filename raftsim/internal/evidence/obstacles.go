@@ -74,12 +74,12 @@ func (s *Snapshot) waitingTable() trace.Table {
 	}
 
 	for _, text := range s.Unmet {
-		t.Rows = append(t.Rows, []string{text})
+		addRow(&t, text)
 	}
 	for _, op := range s.Pending {
 		if len(t.Rows) < maxRows {
-			t.Rows = append(t.Rows, []string{fmt.Sprintf("client %s has no response from %s to its request at %v",
-				op.Name, raft.Name(op.Member), timing.WholeMillis(op.Called))})
+			addRow(&t, fmt.Sprintf("client %s has no response from %s to its request at %v",
+				op.Name, raft.Name(op.Member), timing.WholeMillis(op.Called)))
 		}
 	}
 	return t

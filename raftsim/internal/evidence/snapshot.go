@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/internal/property"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim/action"
@@ -113,4 +114,9 @@ const emptyCell = "-"
 // formatSeconds formats t like the times of the trace, so that a reader can find it there.
 func formatSeconds(t unit.Time) string {
 	return fmt.Sprintf("%d.%06d s", int64(t/unit.Second), int64(t%unit.Second/unit.Microsecond))
+}
+
+// addRow appends a row to t, with each cell formatted by fmt.Sprint.
+func addRow(t *trace.Table, cells ...any) {
+	t.Rows = append(t.Rows, lists.Map(cells, func(cell any) string { return fmt.Sprint(cell) }))
 }

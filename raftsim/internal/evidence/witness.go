@@ -87,15 +87,15 @@ func (s *Snapshot) earlierLogTable(find func(*earlierLog, *Snapshot) *earlierLog
 	t := trace.Table{
 		Title: "The earlier log and the current one", Header: []string{"index", "log", "term", "contents"},
 	}
-	addRow := func(i raft.Index, owner string, e raft.Entry) {
+	addEntry := func(i raft.Index, owner string, e raft.Entry) {
 		if e.Term > 0 {
-			t.Rows = append(t.Rows, []string{fmt.Sprint(i), owner, fmt.Sprint(e.Term), formatContents(&e)})
+			addRow(&t, i, owner, e.Term, formatContents(&e))
 		}
 	}
 	for _, i := range slices.Compact([]raft.Index{min(first, v.Index), v.Index}) {
 		own, _ := n.Entry(i)
-		addRow(i, raft.Name(log.member)+" at "+formatSeconds(log.at), log.entries[i])
-		addRow(i, raft.Name(id)+" now", own)
+		addEntry(i, raft.Name(log.member)+" at "+formatSeconds(log.at), log.entries[i])
+		addEntry(i, raft.Name(id)+" now", own)
 	}
 	return t
 }

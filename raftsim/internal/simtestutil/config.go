@@ -70,15 +70,15 @@ func TriggerConfig() raftsim.Config {
 			Action: action.When{Pattern: committed, Times: 3, Action: action.Crash{Member: action.Leader}},
 		},
 		{At: unit.Second, Action: action.When{
-			Pattern: action.Pattern{Event: "member-crashed"},
+			Event: "member-crashed",
 			Action: action.When{
-				Pattern: action.Pattern{Event: "becomes-leader"},
-				Action:  action.Partition{A: []action.Target{action.Leader}},
+				Event:  "becomes-leader",
+				Action: action.Partition{A: []action.Target{action.Leader}},
 			},
 		}},
 		{
 			At:     unit.Second,
-			Action: action.When{Pattern: action.Pattern{Event: "settled"}, Action: action.Crash{Member: 1}},
+			Action: action.When{Event: "settled", Action: action.Crash{Member: 1}},
 		},
 	}
 
