@@ -11,10 +11,20 @@ import (
 	"github.com/castaway-kv/castaway/linearize/internal/ties"
 )
 
-// modelChecker checks the linearizability of one history against a Model, within a budget of steps.
-type modelChecker[S, I, O any] struct {
+// modelHistory is a history with the Model that it is checked against.
+type modelHistory[S, I, O any] struct {
 	Model[S, I, O]
 	history []Event[I, O]
+}
+
+// step applies operation i of the history to state, with Model.Step.
+func (h *modelHistory[S, I, O]) step(state S, i int) (S, bool) {
+	return h.Step(state, h.history[i].Input, h.history[i].output())
+}
+
+// modelChecker checks the linearizability of one history against a Model, within a budget of steps.
+type modelChecker[S, I, O any] struct {
+	modelHistory[S, I, O]
 	// historyIndices[i] is the original index of history[i], if only a part of the history is being checked.
 	// Otherwise historyIndices is nil.
 	historyIndices []int
@@ -73,10 +83,7 @@ func (mc *modelChecker[S, I, O]) run(v *Verdict) (unfinished []*segment[S]) {
 		if s := mc.solve(part); s.Result == Violation || (s.Result == Linearizable && mc.predecessors.Allow(s.Order)) {
 			v.recordAlgorithm(Solver)
 			if s.Result == Violation {
-				v.Result = Violation
-				v.Rule = RuleNoOrder
-				v.Conflict = s.Conflict
-				v.Reason = mc.describeOp(s.Conflict[0]) + " " + s.Reason
+				mc.blame(v, s.Conflict, " "+s.Reason)
 				return nil
 			}
 			orders = append(orders, s.Order)
@@ -127,7 +134,7 @@ func (mc *modelChecker[S, I, O]) findTies(opIndices []int) {
 // sweepPartition checks one partition, the operations at opIndices in the history, in a single pass in time order. The
 // returned checker holds the result. If feasible is not nil, states that it rejects are pruned.
 func (mc *modelChecker[S, I, O]) sweepPartition(opIndices []int, feasible func(S) bool) *sweep[S, I, O] {
-	s := newSweep(mc, mc.InitialState(mc.history[opIndices[0]].Input), feasible)
+	s := mc.newSweep(mc.InitialState(mc.history[opIndices[0]].Input), feasible)
 	for _, i := range mc.sortedByCall(opIndices) {
 		s.add(i)
 	}
@@ -183,7 +190,7 @@ func (mc *modelChecker[S, I, O]) searchSegments(v *Verdict, unfinished []*segmen
 			// The check for registers needs no search and has no step limit, so one attempt is enough.
 			if stepsPerOp == firstRoundStepsPerOp {
 				v.recordAlgorithm(UniqueValues)
-				order, violation := checkRegister(mc, *seg)
+				order, violation := mc.checkRegister(*seg)
 				if violation != nil {
 					mc.reportRegisterViolation(v, *seg, violation)
 					return
@@ -196,7 +203,7 @@ func (mc *modelChecker[S, I, O]) searchSegments(v *Verdict, unfinished []*segmen
 			}
 
 			v.recordAlgorithm(DepthFirst)
-			s := newSearch(mc, *seg)
+			s := mc.newSearch(*seg)
 			result := s.run(stepsPerOp * int64(len(seg.ops)))
 			seg.reached = max(seg.reached, s.progress())
 			switch {
@@ -232,19 +239,37 @@ func (mc *modelChecker[S, I, O]) searchSegments(v *Verdict, unfinished []*segmen
 // reportRegisterViolation marks v as not linearizable, and copies into it the conflicting operations of
 // violation. seg is the part of a register's history in which the violation was found.
 func (mc *modelChecker[S, I, O]) reportRegisterViolation(v *Verdict, seg segment[S], violation registerViolation) {
-	v.Algorithm = UniqueValues
-	v.Rationale = rationales[UniqueValues]
-	v.Result = Violation
-	v.Rule = RuleNoOrder
-	v.Order = seg.before.order()
-	v.Reason = mc.describeOp(violation[0].index) + fitsNowhere
-
+	var conflict []int
 	for _, op := range violation {
 		// Index −1 is the synthetic write of the initial value, which is not in the history.
-		if op.index >= 0 && !slices.Contains(v.Conflict, op.index) {
-			v.Conflict = append(v.Conflict, op.index)
+		if op.index >= 0 {
+			conflict = appendMissing(conflict, op.index)
 		}
 	}
+
+	mc.blame(v, conflict, fitsNowhere)
+	v.Algorithm = UniqueValues
+	v.Rationale = rationales[UniqueValues]
+	v.Order = seg.before.order()
+}
+
+// blame stores in v that no order explains the operations in conflict. The reason consists of the first operation,
+// followed by predicate.
+func (mc *modelChecker[S, I, O]) blame(v *Verdict, conflict []int, predicate string) {
+	v.Result = Violation
+	v.Rule = RuleNoOrder
+	v.Conflict = conflict
+	v.Reason = mc.describeOp(conflict[0]) + predicate
+}
+
+// appendMissing appends each of the operations that list doesn't contain yet.
+func appendMissing(list []int, operations ...int) []int {
+	for _, i := range operations {
+		if !slices.Contains(list, i) {
+			list = append(list, i)
+		}
+	}
+	return list
 }
 
 // partitions groups the history's indices by Model.Partition. It omits refused operations, and reads with an unknown
@@ -291,35 +316,6 @@ func (mc *modelChecker[S, I, O]) mergeOrders(orders [][]int) []int {
 	merged := slices.Concat(orders...)
 	slices.SortStableFunc(merged, func(a, b int) int { return cmp.Compare(effectTime[a], effectTime[b]) })
 	return merged
-}
-
-// step applies operation i of the history to state, with Model.Step.
-func (mc *modelChecker[S, I, O]) step(state S, i int) (S, bool) {
-	return mc.Step(state, mc.history[i].Input, mc.history[i].output())
-}
-
-// size returns Model.Size of state, or 0 if the model's states are small.
-func (mc *modelChecker[S, I, O]) size(state S) int {
-	if mc.Size == nil {
-		return 0
-	}
-	return mc.Size(state)
-}
-
-// equal compares two model states with Model.Equal, or with == if that is nil.
-func (mc *modelChecker[S, I, O]) equal(a, b S) bool {
-	if mc.Equal != nil {
-		return mc.Equal(a, b)
-	}
-	return any(a) == any(b)
-}
-
-// hash returns Model.Hash of state, or 0 if the model has no hash function.
-func (mc *modelChecker[S, I, O]) hash(state S) uint64 {
-	if mc.Hash == nil {
-		return 0
-	}
-	return mc.Hash(state)
 }
 
 // feasibleFunc returns a predicate that rejects states from which the operations at opIndices can't be linearized. It

@@ -23,7 +23,6 @@ func (m *Model[S, I, O]) Joined(history []Event[I, O]) Model[[]any, I, O] {
 		}
 	}
 
-	mc := modelChecker[S, I, O]{Model: *m}
 	typed := func(state any) S {
 		s, _ := state.(S) // fails only if S is an interface and the state is nil
 		return s
@@ -40,17 +39,17 @@ func (m *Model[S, I, O]) Joined(history []Event[I, O]) Model[[]any, I, O] {
 			return states, ok
 		},
 		Equal: func(a, b []any) bool {
-			return slices.EqualFunc(a, b, func(a, b any) bool { return mc.equal(typed(a), typed(b)) })
+			return slices.EqualFunc(a, b, func(a, b any) bool { return m.equal(typed(a), typed(b)) })
 		},
 		Hash: func(states []any) (hash uint64) {
 			for _, s := range states {
-				hash = mix.Bits(hash + mc.hash(typed(s)))
+				hash = mix.Bits(hash + m.hash(typed(s)))
 			}
 			return hash
 		},
 		Size: func(states []any) (size int) {
 			for _, s := range states {
-				size += 16 + mc.size(typed(s)) // an interface has 16 bytes
+				size += 16 + m.size(typed(s)) // an interface has 16 bytes
 			}
 			return size
 		},

@@ -36,7 +36,7 @@ func FindModelCore[S, I, O any](m Model[S, I, O], history []Event[I, O], v Verdi
 	}
 
 	c := &modelMinimizer[S, I, O]{
-		model:         m,
+		Model:         m,
 		history:       history,
 		stepsLeft:     maxCoreSteps,
 		stepsPerTrial: max(coreTrialSteps, min(v.Steps, maxCoreSteps/10)),
@@ -51,7 +51,7 @@ func FindModelCore[S, I, O any](m Model[S, I, O], history []Event[I, O], v Verdi
 		}
 	}
 
-	suspects := suspectOperations(m, history, v)
+	suspects := c.suspectOperations(v)
 	found := c.minimize(c.firstViolationTime(v.Conflict), suspects)
 	if !found.Minimal || len(found.Operations) > maxCoreSize {
 		found = Contradiction{Operations: suspects}
@@ -63,17 +63,17 @@ func FindModelCore[S, I, O any](m Model[S, I, O], history []Event[I, O], v Verdi
 
 // suspectOperations returns the history indices of the likely causes of violation v. They are the operations that v
 // blames and, for a stale read for example, the write of the stale value and the write that replaced it.
-func suspectOperations[S, I, O any](m Model[S, I, O], history []Event[I, O], v Verdict) []int {
+func (c *modelMinimizer[S, I, O]) suspectOperations(v Verdict) []int {
 	// stuck is the operation that could not be linearized.
-	stuck := &history[v.Conflict[0]]
-	state := m.InitialState(stuck.Input)
-	_, fitted := m.Step(state, stuck.Input, &stuck.Output)
+	stuck := &c.history[v.Conflict[0]]
+	state := c.InitialState(stuck.Input)
+	_, fitted := c.Step(state, stuck.Input, &stuck.Output)
 
 	// Find the operations that began and ended the last period in which the response would have been valid.
 	began, ended := -1, -1
 	for _, i := range v.Order {
-		state, _ = m.Step(state, history[i].Input, history[i].output())
-		_, fits := m.Step(state, stuck.Input, &stuck.Output)
+		state, _ = c.step(state, i)
+		_, fits := c.Step(state, stuck.Input, &stuck.Output)
 		switch {
 		case fits && !fitted:
 			began = i
@@ -85,24 +85,18 @@ func suspectOperations[S, I, O any](m Model[S, I, O], history []Event[I, O], v V
 	}
 
 	var suspects []int
-	if began >= 0 && m.isReadOnly(stuck) {
+	if began >= 0 && c.isReadOnly(stuck) {
 		suspects = append(suspects, began)
 	}
 	if ended >= 0 {
 		suspects = append(suspects, ended)
 	}
-	for _, i := range v.Conflict {
-		if !slices.Contains(suspects, i) {
-			suspects = append(suspects, i)
-		}
-	}
-	return suspects
+	return appendMissing(suspects, v.Conflict...)
 }
 
 // modelMinimizer reduces a violating history to a minimal set of contradicting responses.
 type modelMinimizer[S, I, O any] struct {
-	model   Model[S, I, O]
-	history []Event[I, O]
+	modelHistory[S, I, O]
 	// partition holds the history indices of the operations in the violating partition.
 	partition []int
 	// stepsLeft is the remaining budget of model steps. Each recheck of the history may use up to stepsPerTrial.
@@ -156,7 +150,7 @@ func (c *modelMinimizer[S, I, O]) check(endTime int64, responses []int) Result {
 
 // relaxedChecker returns a checker of the history that check describes.
 func (c *modelMinimizer[S, I, O]) relaxedChecker(endTime int64, responses []int) *modelChecker[S, I, O] {
-	mc := newModelChecker(c.model, nil, Options{Steps: max(1, min(c.stepsPerTrial, c.stepsLeft)), Poll: c.poll})
+	mc := newModelChecker(c.Model, nil, Options{Steps: max(1, min(c.stepsPerTrial, c.stepsLeft)), Poll: c.poll})
 	responses = slices.Sorted(slices.Values(responses))
 	for _, i := range c.partition {
 		op := c.history[i]

@@ -86,6 +86,30 @@ func (m *Model[S, I, O]) partitionOf(in I) string {
 	return m.Partition(in)
 }
 
+// size returns Size of state, or 0 if the model's states are small.
+func (m *Model[S, I, O]) size(state S) int {
+	if m.Size == nil {
+		return 0
+	}
+	return m.Size(state)
+}
+
+// equal compares two states with Equal, or with == if that is nil.
+func (m *Model[S, I, O]) equal(a, b S) bool {
+	if m.Equal != nil {
+		return m.Equal(a, b)
+	}
+	return any(a) == any(b)
+}
+
+// hash returns Hash of state, or 0 if the model has no hash function.
+func (m *Model[S, I, O]) hash(state S) uint64 {
+	if m.Hash == nil {
+		return 0
+	}
+	return m.Hash(state)
+}
+
 // isReadOnly reports whether op is known never to change the state.
 func (m *Model[S, I, O]) isReadOnly(op *Event[I, O]) bool {
 	return m.ReadOnly != nil && m.ReadOnly(op.Input, op.output())

@@ -206,7 +206,7 @@ func VerifyModelChecker(
 		mc := newModelChecker(m, h, Options{})
 		for _, ops := range mc.partitions() {
 			mc.findTies(ops)
-			if got := newSearch(mc, segment[int]{ops: mc.sortedByCall(ops)}).run(1 << 30); got != want {
+			if got := mc.newSearch(segment[int]{ops: mc.sortedByCall(ops)}).run(1 << 30); got != want {
 				t.Fatalf("brute force says %v, the search %v\n%+v", want, got, h)
 			}
 		}

@@ -66,9 +66,7 @@ type registerViolation []*registerOp
 
 // checkRegister checks the operations in seg without a search, if the model is a register whose written values are
 // unique. It returns a linearization (as history indices) or a violation. Both are nil if it can't decide.
-func checkRegister[S, I, O any](
-	mc *modelChecker[S, I, O], seg segment[S],
-) (order []int, violation registerViolation) {
+func (mc *modelChecker[S, I, O]) checkRegister(seg segment[S]) (order []int, violation registerViolation) {
 	if mc.Access == nil {
 		return nil, nil
 	}

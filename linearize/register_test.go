@@ -96,7 +96,7 @@ func verifyRegisterChecker(t tester, choose chooser) (decided bool, want Result)
 
 	mc := newModelChecker(m, h, Options{})
 	for _, part := range mc.partitions() {
-		order, wrong := checkRegister(mc, segment[int]{start: initial, ops: part})
+		order, wrong := mc.checkRegister(segment[int]{start: initial, ops: part})
 		switch {
 		case order != nil:
 			if want != Linearizable {

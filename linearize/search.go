@@ -60,7 +60,7 @@ type searchNode[S any] struct {
 	sameHash *searchNode[S]
 }
 
-func newSearch[S, I, O any](mc *modelChecker[S, I, O], seg segment[S]) *search[S, I, O] {
+func (mc *modelChecker[S, I, O]) newSearch(seg segment[S]) *search[S, I, O] {
 	s := &search[S, I, O]{modelChecker: mc, segment: seg}
 	for range len(seg.ops)/opsPerTable + 1 {
 		s.visited = append(s.visited, map[uint64]*searchNode[S]{})
@@ -218,12 +218,9 @@ func (s *search[S, I, O]) reportViolation(v *Verdict) {
 		return cmp.Compare(s.returnTime(s.ops[a]), s.returnTime(s.ops[b]))
 	})]
 
-	v.Result = Violation
-	v.Rule = RuleNoOrder
 	v.Order = s.deepest.order.order()
-	v.Conflict = []int{stuck}
-	v.Reason = fmt.Sprintf("%s fits nowhere: the longest order has %d of %d operations",
-		s.describeOp(stuck), len(v.Order), s.partitionSize)
+	s.blame(v, []int{stuck},
+		fmt.Sprintf(" fits nowhere: the longest order has %d of %d operations", len(v.Order), s.partitionSize))
 	if len(v.Order) > 0 {
 		v.Reason += " and ends in the state " + formatState(s.deepest.state)
 	}

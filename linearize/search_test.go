@@ -29,7 +29,7 @@ func searchWithSizes(sequential, concurrent []int) (Result, *search[sizedState, 
 		Hash:  func(s sizedState) uint64 { return s.id },
 		Size:  func(s sizedState) int { return s.size },
 	}
-	s := newSearch(newModelChecker(m, history, Options{Steps: math.MaxInt32}), seg)
+	s := newModelChecker(m, history, Options{Steps: math.MaxInt32}).newSearch(seg)
 	return s.run(math.MaxInt32), s
 }
 

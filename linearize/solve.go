@@ -1,7 +1,5 @@
 package linearize
 
-import "slices"
-
 // Solution is the result of Model.Solve. Its indices refer to the operations that Solve received.
 type Solution struct {
 	Result Result
@@ -37,9 +35,7 @@ func (mc *modelChecker[S, I, O]) solve(opIndices []int) Solution {
 		s.Order = append(s.Order, opIndices[k])
 	}
 	for _, k := range found.Conflict {
-		if !slices.Contains(s.Conflict, opIndices[k]) {
-			s.Conflict = append(s.Conflict, opIndices[k])
-		}
+		s.Conflict = appendMissing(s.Conflict, opIndices[k])
 	}
 	return s
 }

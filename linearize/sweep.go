@@ -73,7 +73,7 @@ type unknownClass struct {
 }
 
 // newSweep returns a one-pass checker for a partition in state start. feasible, if not nil, prunes states.
-func newSweep[S, I, O any](mc *modelChecker[S, I, O], start S, feasible func(S) bool) *sweep[S, I, O] {
+func (mc *modelChecker[S, I, O]) newSweep(start S, feasible func(S) bool) *sweep[S, I, O] {
 	s := &sweep[S, I, O]{
 		modelChecker: mc, feasible: feasible, stuck: -1, probe: -1,
 		unknownByInput: map[any]*unknownClass{}, unknownByWritten: map[any][]*unknownClass{},
@@ -233,7 +233,7 @@ func (s *sweep[S, I, O]) linearize(config *configuration[S], i int, inFlightMask
 	if i == s.probe {
 		// This is the operation blamed for a violation. Ignore its response, and only note the state that it sees.
 		after := *config
-		after.linearized = config.linearized | inFlightMask
+		after.linearized |= inFlightMask
 		after.probeState = s.recordProbeState(config.state)
 		if s.predecessors != nil { // reads may have been waiting for it
 			s.linearizeReads(&after)
@@ -437,11 +437,8 @@ func (s *sweep[S, I, O]) reportViolation(v *Verdict, possibleStates []S) {
 		}
 	}
 
-	v.Result = Violation
-	v.Rule = RuleNoOrder
 	v.Order = longest.order()
-	v.Conflict = []int{s.stuck}
-	v.Reason = s.describeOp(s.stuck) + fitsNowhere
+	s.blame(v, []int{s.stuck}, fitsNowhere)
 
 	var texts []string
 	for _, state := range possibleStates {
@@ -502,8 +499,8 @@ func (l *orderList) order() []int {
 // recordProbeState records state as one that the operation blamed for a violation could have observed, for use in the
 // error message. It returns the state's 1-based index in s.probeStates, which has no duplicates.
 func (s *sweep[S, I, O]) recordProbeState(state S) int {
-	for k := range s.probeStates {
-		if s.equal(s.probeStates[k], state) {
+	for k, old := range s.probeStates {
+		if s.equal(old, state) {
 			return k + 1
 		}
 	}
@@ -523,7 +520,7 @@ func (mc *modelChecker[S, I, O]) possibleStates(opIndices []int, probeIndex int)
 	checker.Equal = func(a, b S) bool { return mc.equal(a, b) && fmt.Sprint(a) == fmt.Sprint(b) }
 
 	op := &mc.history[probeIndex]
-	s := newSweep(&checker, mc.InitialState(op.Input), nil)
+	s := checker.newSweep(mc.InitialState(op.Input), nil)
 	s.probe = probeIndex
 	for _, i := range mc.sortedByCall(opIndices) {
 		if mc.history[i].Call <= op.Return {
@@ -541,9 +538,9 @@ func (mc *modelChecker[S, I, O]) possibleStates(opIndices []int, probeIndex int)
 
 	// Keep the states that a surviving configuration refers to. probeState counts from 1.
 	var states []S
-	for k := range s.probeStates {
+	for k, state := range s.probeStates {
 		if slices.ContainsFunc(s.configs, func(c configuration[S]) bool { return c.probeState == k+1 }) {
-			states = append(states, s.probeStates[k])
+			states = append(states, state)
 		}
 	}
 	return states

@@ -62,7 +62,7 @@ func (c *modelMinimizer[S, I, O]) writesBefore(i int) []int {
 func (c *modelMinimizer[S, I, O]) neededTimeouts(writes []int, i int) (needed []int) {
 	apply := func(state S, ops []int) S {
 		for _, k := range ops {
-			if next, ok := c.model.Step(state, c.history[k].Input, c.history[k].output()); ok {
+			if next, ok := c.step(state, k); ok {
 				state = next
 			}
 		}
@@ -70,10 +70,10 @@ func (c *modelMinimizer[S, I, O]) neededTimeouts(writes []int, i int) (needed []
 	}
 
 	op := &c.history[i]
-	state := c.model.InitialState(op.Input)
+	state := c.InitialState(op.Input)
 	for n, k := range writes {
 		if c.history[k].Outcome == Unknown && n >= len(writes)-maxReplayedWrites {
-			if _, fits := c.model.Step(apply(state, writes[n+1:]), op.Input, &op.Output); fits {
+			if _, fits := c.Step(apply(state, writes[n+1:]), op.Input, &op.Output); fits {
 				continue
 			}
 			needed = append(needed, k)

@@ -79,9 +79,7 @@ func (mc *modelChecker[S, I, O]) checkWindow(v *Verdict, timeouts, inFlight, lat
 	v.Rationale = "the whole history has too many orders, but a few operations conflict whatever came before them"
 	core := FindModelCore(window.Model, window.history, found, Options{Poll: mc.budget.Poll})
 	for _, k := range slices.Concat(found.Conflict, core.Operations) {
-		if i := window.historyIndices[k]; !slices.Contains(v.Conflict, i) {
-			v.Conflict = append(v.Conflict, i)
-		}
+		v.Conflict = appendMissing(v.Conflict, window.historyIndices[k])
 	}
 	return true
 }
