@@ -7,6 +7,7 @@ import (
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
+	"github.com/castaway-kv/castaway/linearize/internal/spec"
 )
 
 // maxMissedWrites limits how many later writes are compared with one read, so that the search stays linear.
@@ -49,27 +50,11 @@ func findStaleReads(h linearize.History) (stale []int) {
 
 // acknowledgedWrites returns the writes in h, including those inside transactions, in the order of their revisions.
 func acknowledgedWrites(h linearize.History) (writes []acknowledgedWrite) {
-	var add func(op *linearize.Operation, request kv.Request, response kv.Response)
-	add = func(op *linearize.Operation, request kv.Request, response kv.Response) {
-		txn, isTxn := request.(kv.TxnRequest)
-		if !isTxn {
-			writes = append(writes, acknowledgedWrite{op.Response.At(), op.Return, request})
-			return
-		}
-
-		result, _ := response.(kv.TxnResponse)
-		branch := txn.Failure
-		if result.Succeeded {
-			branch = txn.Success
-		}
-		for k := range min(len(branch), len(result.Responses)) {
-			add(op, branch[k], result.Responses[k])
-		}
-	}
-
 	for i := range h {
 		if op := &h[i]; op.Outcome == linearize.Completed && kv.Wrote(op.Response) {
-			add(op, op.Request, op.Response)
+			spec.EachExecuted(op.Request, op.Response, func(request kv.Request, _ kv.Response) {
+				writes = append(writes, acknowledgedWrite{op.Response.At(), op.Return, request})
+			})
 		}
 	}
 	slices.SortStableFunc(writes, func(a, b acknowledgedWrite) int { return cmp.Compare(a.revision, b.revision) })

@@ -5,6 +5,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/linearize/guarantee"
@@ -56,12 +57,8 @@ func requireQuorum(r kv.Request) kv.Request {
 		r.Serializable = false
 		return r
 	case kv.TxnRequest:
-		r.Success, r.Failure = slices.Clone(r.Success), slices.Clone(r.Failure)
-		for _, branch := range [][]kv.Request{r.Success, r.Failure} {
-			for i := range branch {
-				branch[i] = requireQuorum(branch[i])
-			}
-		}
+		r.Success = lists.Map(r.Success, requireQuorum)
+		r.Failure = lists.Map(r.Failure, requireQuorum)
 		return r
 	}
 	return r

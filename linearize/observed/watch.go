@@ -169,29 +169,21 @@ const firstChange = 2
 // knownChanges returns the changes that a response or a watch has shown, in order of revision.
 func (c *Checker) knownChanges(watches []history.Watch) []change {
 	known := map[change]bool{}
-	var add func(r kv.Request, resp kv.Response, at kv.Revision)
-	add = func(r kv.Request, resp kv.Response, at kv.Revision) {
-		switch r := r.(type) {
-		case kv.PutRequest:
-			known[change{at, r.Key}] = true
-		case kv.DeleteRangeRequest:
-			if r.End == "" && kv.Wrote(resp) {
-				known[change{at, r.Key}] = true
-			}
-		case kv.TxnRequest:
-			txn := resp.(kv.TxnResponse)
-			for i, op := range spec.Branch(r, txn.Succeeded) {
-				add(op, txn.Responses[i], at)
-			}
-		}
-	}
-
 	for i := range c.History {
 		op := &c.History[i]
 		if op.Outcome != linearize.Completed {
 			continue
 		}
-		add(op.Request, op.Response, op.Response.At())
+		spec.EachExecuted(op.Request, op.Response, func(r kv.Request, resp kv.Response) {
+			switch r := r.(type) {
+			case kv.PutRequest:
+				known[change{op.Response.At(), r.Key}] = true
+			case kv.DeleteRangeRequest:
+				if r.End == "" && kv.Wrote(resp) {
+					known[change{op.Response.At(), r.Key}] = true
+				}
+			}
+		})
 		spec.EachPair(op.Request, op.Response, func(p *kv.KeyValue, _ kv.Revision) {
 			known[change{p.ModRevision, p.Key}] = true
 		})

@@ -27,20 +27,20 @@ func Txn(ops ...kv.Request) kv.TxnRequest { return kv.TxnRequest{Success: ops} }
 func Header(r kv.Revision) kv.Header { return kv.Header{Revision: r} }
 
 // PutOK returns the response to a put that created revision r.
-func PutOK(r kv.Revision) kv.Response { return kv.PutResponse{Header: Header(r)} }
+func PutOK(r kv.Revision) kv.Response { return kv.PutResponse{Revision: r} }
 
 // Deleted returns the response, at revision r, to a deletion of n keys.
 func Deleted(r kv.Revision, n int64) kv.Response {
-	return kv.DeleteRangeResponse{Header: Header(r), Deleted: n}
+	return kv.DeleteRangeResponse{Revision: r, Deleted: n}
 }
 
 // NotFound returns an empty range response at revision r.
-func NotFound(r kv.Revision) kv.Response { return kv.RangeResponse{Header: Header(r)} }
+func NotFound(r kv.Revision) kv.Response { return kv.RangeResponse{Revision: r} }
 
 // Found returns a range response at revision r with one key. The key's mod revision is createRevision+version-1, as if
 // all its puts had been consecutive.
 func Found(r kv.Revision, key, value string, createRevision kv.Revision, version int64) kv.Response {
-	return kv.RangeResponse{Header: Header(r), Count: 1, KVs: []kv.KeyValue{{
+	return kv.RangeResponse{Revision: r, Count: 1, KVs: []kv.KeyValue{{
 		Key: key, Value: value, CreateRevision: createRevision,
 		ModRevision: createRevision + kv.Revision(version) - 1, Version: version,
 	}}}
@@ -64,7 +64,7 @@ func Unknown(client int, callTime int64, r kv.Request) linearize.Operation {
 // Granted returns a completed operation in which client was granted lease id at revision 1.
 func Granted(client int, callTime, returnTime int64, id kv.LeaseID, ttl kv.TTL) linearize.Operation {
 	return Completed(client, callTime, returnTime,
-		kv.LeaseGrantRequest{ID: id, TTL: ttl}, kv.LeaseGrantResponse{Header: Header(1), ID: id, TTL: ttl})
+		kv.LeaseGrantRequest{ID: id, TTL: ttl}, kv.LeaseGrantResponse{Revision: 1, ID: id, TTL: ttl})
 }
 
 // Format returns a history with one operation per line, for failure messages.

@@ -1,8 +1,6 @@
 package kvtest
 
 import (
-	"slices"
-
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/linearize/internal/spec"
@@ -40,21 +38,21 @@ func respond(s *spec.Store, r kv.Request) kv.Response {
 		if s.IsLeaseAlive(r.ID) || !s.ApplyLease(r, nil) {
 			return nil
 		}
-		return kv.LeaseGrantResponse{Header: Header(s.Revision()), ID: r.ID, TTL: r.TTL}
+		return kv.LeaseGrantResponse{Revision: s.Revision(), ID: r.ID, TTL: r.TTL}
 	case kv.LeaseRevokeRequest:
 		if !s.ApplyLease(r, nil) {
 			return nil
 		}
-		return kv.LeaseRevokeResponse{Header: Header(s.Revision())}
+		return kv.LeaseRevokeResponse{Revision: s.Revision()}
 	case kv.LeaseKeepAliveRequest:
-		resp := kv.LeaseKeepAliveResponse{Header: Header(s.Revision()), ID: r.ID}
+		resp := kv.LeaseKeepAliveResponse{Revision: s.Revision(), ID: r.ID}
 		if s.IsLeaseAlive(r.ID) {
 			resp.TTL = leaseTTL
 		}
 		return resp
 	case kv.LeaseTimeToLiveRequest:
 		// A TTL of −1 means that the lease does not exist. For a live one, the checkers accept any remaining TTL.
-		resp := kv.LeaseTimeToLiveResponse{Header: Header(s.Revision()), ID: r.ID, TTL: -1}
+		resp := kv.LeaseTimeToLiveResponse{Revision: s.Revision(), ID: r.ID, TTL: -1}
 		if s.IsLeaseAlive(r.ID) {
 			resp.TTL, resp.Granted = 3, leaseTTL
 			for pair := range s.Pairs() {
@@ -65,9 +63,7 @@ func respond(s *spec.Store, r kv.Request) kv.Response {
 		}
 		return resp
 	case kv.LeaseListRequest:
-		resp := kv.LeaseListResponse{Header: Header(s.Revision())}
-		resp.Leases = slices.Sorted(s.LiveLeases())
-		return resp
+		return kv.LeaseListResponse{Revision: s.Revision(), Leases: s.LiveLeases()}
 	}
 
 	if s.Apply(r) != nil {

@@ -1,7 +1,6 @@
 package spec
 
 import (
-	"iter"
 	"maps"
 	"slices"
 	"strings"
@@ -135,16 +134,16 @@ func (s *Store) IsLeaseAlive(id kv.LeaseID) bool {
 // NumLiveLeases returns the number of LiveLeases.
 func (s *Store) NumLiveLeases() int { return s.numLiveLeases }
 
-// LiveLeases returns the leases that are alive, in random order.
-func (s *Store) LiveLeases() iter.Seq[kv.LeaseID] {
-	return func(yield func(kv.LeaseID) bool) {
-		//castaway:unordered callers sort the IDs, or build sets and sums
-		for id, l := range s.leases {
-			if l.state != leaseAbsent && !yield(id) {
-				return
-			}
+// LiveLeases returns the leases that are alive, in ascending order.
+func (s *Store) LiveLeases() (ids []kv.LeaseID) {
+	//castaway:unordered the IDs are sorted below
+	for id, l := range s.leases {
+		if l.state != leaseAbsent {
+			ids = append(ids, id)
 		}
 	}
+	slices.Sort(ids)
+	return ids
 }
 
 // LeasesWithKeys returns the leases whose expiry would create a revision, in ascending order. The list is valid only
@@ -398,7 +397,7 @@ func (s *Store) listLeases(clientResp kv.Response) bool {
 	}
 
 	listed := slices.Sorted(slices.Values(resp.Leases))
-	for _, id := range slices.Sorted(s.LiveLeases()) {
+	for _, id := range s.LiveLeases() {
 		if _, ok := slices.BinarySearch(listed, id); !ok && !s.observeGone(id) {
 			return false
 		}

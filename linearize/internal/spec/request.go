@@ -92,17 +92,27 @@ func EachPair(r kv.Request, resp kv.Response, visit func(p *kv.KeyValue, at kv.R
 	}
 }
 
+// EachExecuted calls visit for r and its response or, if r is a transaction, recursively for each operation in the
+// branch that it executed.
+func EachExecuted(r kv.Request, resp kv.Response, visit func(kv.Request, kv.Response)) {
+	txn, ok := r.(kv.TxnRequest)
+	if !ok {
+		visit(r, resp)
+		return
+	}
+	result := resp.(kv.TxnResponse)
+	for i, op := range Branch(txn, result.Succeeded) {
+		EachExecuted(op, result.Responses[i], visit)
+	}
+}
+
 // EachPut visits the puts that a request executed, according to its response.
 func EachPut(r kv.Request, resp kv.Response, visit func(kv.PutRequest)) {
-	switch r := r.(type) {
-	case kv.PutRequest:
-		visit(r)
-	case kv.TxnRequest:
-		txn := resp.(kv.TxnResponse)
-		for i, op := range Branch(r, txn.Succeeded) {
-			EachPut(op, txn.Responses[i], visit)
+	EachExecuted(r, resp, func(op kv.Request, _ kv.Response) {
+		if put, ok := op.(kv.PutRequest); ok {
+			visit(put)
 		}
-	}
+	})
 }
 
 // EachOp calls visit for r or, if r is a transaction, recursively for each operation in both of its branches.

@@ -49,12 +49,8 @@ func (a *responseBuffer) reset() {
 
 // appendInner appends an empty response for one operation of a transaction, and returns it.
 func (a *responseBuffer) appendInner() *responseBuffer {
-	// Reslice if possible, so that the old element's slices are reused.
-	if len(a.inner) < cap(a.inner) {
-		a.inner = a.inner[:len(a.inner)+1]
-	} else {
-		a.inner = append(a.inner, responseBuffer{})
-	}
+	// Reslice instead of appending, so that an old element's slices are reused.
+	a.inner = slices.Grow(a.inner, 1)[:len(a.inner)+1]
 	last := &a.inner[len(a.inner)-1]
 	last.reset()
 	return last
