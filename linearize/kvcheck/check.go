@@ -27,28 +27,19 @@ func Check(h linearize.History, opts linearize.Options) linearize.Verdict {
 		return linearize.Verdict{Err: err, Reason: err.Error()}
 	}
 
-	var v linearize.Verdict
-	c := &checker{opts: opts, verdict: &v, replayPlan: newReplayPlan(h, &v)}
-	c.clientName = opts.ClientName
-	c.budget.Limit = opts.Steps
-	c.budget.Poll = opts.Poll
-	if c.budget.Limit <= 0 {
-		c.budget.Limit = linearize.DefaultSteps(len(h))
-	}
-
+	c := newChecker(h, opts)
 	c.run()
-	v.Steps = c.budget.Steps
 	if c.failedAtGap {
 		c.blameFirstImpossible()
 	}
-	return crosscheck.Fallback(v, func() *crosscheck.Checker { return crosscheck.ForStore(h) }, opts)
+	return crosscheck.Fallback(c.verdict, func() *crosscheck.Checker { return crosscheck.ForStore(h) }, opts)
 }
 
 // checker checks the linearizability of one history of etcd requests, using the revisions in its responses.
 type checker struct {
 	*replayPlan
 	opts    linearize.Options
-	verdict *linearize.Verdict
+	verdict linearize.Verdict
 	budget  budget.Budget
 	// failedAtGap is set if the search found no write for an unacknowledged revision.
 	failedAtGap bool
@@ -56,15 +47,27 @@ type checker struct {
 	swapsTies bool
 }
 
+// newChecker returns a checker of h, which must be valid. It uses the default step budget if opts sets none.
+func newChecker(h linearize.History, opts linearize.Options) *checker {
+	c := &checker{opts: opts, budget: budget.Budget{Limit: opts.Steps, Poll: opts.Poll}}
+	if opts.Steps <= 0 {
+		c.budget.Limit = linearize.DefaultSteps(len(h))
+	}
+	c.replayPlan = newReplayPlan(h, &c.verdict)
+	c.clientName = opts.ClientName
+	return c
+}
+
 // run checks the history in revision order, and stores the result in c.verdict.
 func (c *checker) run() {
 	c.findOrder()
 	c.enforceTies()
+	c.verdict.Steps = c.budget.Steps
 }
 
 // findOrder is like run, but treats all operations with equal times as concurrent.
 func (c *checker) findOrder() {
-	v := c.verdict
+	v := &c.verdict
 	v.Algorithm = linearize.RevisionOrder
 	v.Rationale = "each response contains a revision, which shows the order of writes"
 
@@ -94,7 +97,7 @@ func (c *checker) findOrder() {
 // search replays the history in revision order, and backtracks over the writes that may have created each
 // unacknowledged revision.
 func (c *checker) search() {
-	v := c.verdict
+	v := &c.verdict
 	if len(c.gaps) > 0 {
 		// Two responses that contradict each other on their own make the search unnecessary.
 		if found := c.findConflictingPair(); found != nil {

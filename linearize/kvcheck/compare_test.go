@@ -27,9 +27,8 @@ func comparisonCount(t *testing.T) int {
 
 // checkByRevisionOrder is like Check without the fallback search.
 func checkByRevisionOrder(h linearize.History, steps int64) linearize.Result {
-	var v linearize.Verdict
-	c := &checker{verdict: &v, replayPlan: newReplayPlan(h, &v)}
-	c.budget.Limit = steps
+	c := newChecker(h, linearize.Options{Steps: steps})
+	v := &c.verdict
 	if c.checkRevisions() != nil || c.findGaps(c.maxExpiries()) != nil {
 		return linearize.Violation
 	}

@@ -116,7 +116,7 @@ func (c *checker) blameFirstImpossible() {
 	})
 
 	// If the responses alone fit, the contradiction involves watch events.
-	if v := c.verdict; n < len(c.order) && c.order[n] != v.Conflict[0] {
+	if v := &c.verdict; n < len(c.order) && c.order[n] != v.Conflict[0] {
 		v.Rule = linearize.RuleResponse
 		v.Conflict = []int{c.order[n]}
 		v.Reason = c.describe(c.order[n]) + " can't be right, whichever operations created the unacknowledged revisions"
@@ -139,14 +139,13 @@ func (k *coreMinimizer) check(opIndices []int) (violated, decided bool) {
 		return false, false
 	}
 
-	var v linearize.Verdict
-	c := &checker{verdict: &v, replayPlan: newReplayPlan(k.relaxedHistory(opIndices), &v)}
-	c.budget.Limit = min(k.trialSteps, k.stepsLeft)
-	c.budget.Poll = k.poll
+	opts := linearize.Options{Steps: min(k.trialSteps, k.stepsLeft), Poll: k.poll}
+	c := newChecker(k.relaxedHistory(opIndices), opts)
 	c.run()
-	k.stepsLeft -= c.budget.Steps + setupSteps
+	v := c.verdict
+	k.stepsLeft -= v.Steps + setupSteps
 	if c.swapsTies {
-		v = crosscheck.ForStore(c.history).Check(linearize.Options{Steps: c.budget.Limit, Poll: k.poll})
+		v = crosscheck.ForStore(c.history).Check(opts)
 		k.stepsLeft -= v.Steps
 	}
 	return v.Result == linearize.Violation, v.Result != linearize.Undecided

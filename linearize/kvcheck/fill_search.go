@@ -113,15 +113,14 @@ func (f *searchFiller) fill(pos int) bool {
 	gap := f.store.Revision() + 1
 	fr := searchFrame{pos: pos, journalLen: f.store.Mark(), linearizedLen: len(f.linearized), gap: gap}
 	f.addLikelyChoices(&fr)
-	f.frames = append(f.frames, fr)
-	if f.chooseNext(&f.frames[len(f.frames)-1]) {
+	if f.chooseNext(&fr) {
+		f.frames = append(f.frames, fr)
 		return true
 	}
 
 	// No write fits. Record the keys involved, which determine how far to backtrack.
 	f.deadEndKeys = &keySet{}
-	f.addCandidateKeys(&f.frames[len(f.frames)-1], f.deadEndKeys)
-	f.frames = f.frames[:len(f.frames)-1]
+	f.addCandidateKeys(&fr, f.deadEndKeys)
 	return false
 }
 

@@ -78,11 +78,11 @@ func (p *replayPlan) checkObservedPair(
 	putMatches := ok && (keyPuts[n].ignoreValue || keyPuts[n].value == w.pair.Value)
 	switch {
 	case hasWriter && writer != w.op && !putMatches:
-		return w.conflictWith(writer, fmt.Sprintf("%s shows %s as of revision %d, but %s created that revision",
-			p.describe(w.op), format.Shorten(w.pair.String()), w.pair.ModRevision, p.describe(writer)))
+		return w.conflictWith(writer, "%s shows %s as of revision %d, but %s created that revision",
+			p.describe(w.op), format.Shorten(w.pair.String()), w.pair.ModRevision, p.describe(writer))
 	case w.pair.ModRevision > w.at:
-		return w.conflictWith(w.op, fmt.Sprintf("%s shows %s, which is newer than the revision %d that it reads",
-			p.describe(w.op), format.KeyValue(*w.pair), w.at))
+		return w.conflictWith(w.op, "%s shows %s, which is newer than the revision %d that it reads",
+			p.describe(w.op), format.KeyValue(*w.pair), w.at)
 	}
 
 	if ok {
@@ -90,25 +90,22 @@ func (p *replayPlan) checkObservedPair(
 	}
 	// A transaction may read a key and then overwrite it, so its own put does not count.
 	if n < len(keyPuts) && keyPuts[n].revision <= w.at && keyPuts[n].op != w.op {
-		return w.conflictWith(keyPuts[n].op, fmt.Sprintf("%s shows %s as of revision %d, but %s had overwritten it",
-			p.describe(w.op), format.Shorten(w.pair.String()), w.pair.ModRevision, p.describe(keyPuts[n].op)))
+		return w.conflictWith(keyPuts[n].op, "%s shows %s as of revision %d, but %s had overwritten it",
+			p.describe(w.op), format.Shorten(w.pair.String()), w.pair.ModRevision, p.describe(keyPuts[n].op))
 	}
 
 	id := kv.KeyValue{Key: w.pair.Key, ModRevision: w.pair.ModRevision}
 	if first, ok := earlierReads[id]; !ok {
 		earlierReads[id] = w
 	} else if !spec.SamePair(first.pair, w.pair) {
-		return w.conflictWith(first.op, fmt.Sprintf("%s shows %s, but %s shows %s",
-			p.describe(w.op), format.KeyValue(*w.pair), p.describe(first.op), format.KeyValue(*first.pair)))
+		return w.conflictWith(first.op, "%s shows %s, but %s shows %s",
+			p.describe(w.op), format.KeyValue(*w.pair), p.describe(first.op), format.KeyValue(*first.pair))
 	}
 	return nil
 }
 
 // conflictWith returns a violation that blames the read w and the operation at opIndex in the history.
-func (w *observedPair) conflictWith(opIndex int, reason string) *violation {
-	f := &violation{rule: linearize.RuleResponse, conflict: []int{w.op}, reason: reason}
-	if opIndex != w.op {
-		f.conflict = append(f.conflict, opIndex)
-	}
-	return f
+func (w *observedPair) conflictWith(opIndex int, reason string, args ...any) *violation {
+	conflict := slices.Compact([]int{w.op, opIndex}) // a read can contradict itself
+	return &violation{linearize.RuleResponse, conflict, fmt.Sprintf(reason, args...)}
 }

@@ -237,11 +237,23 @@ func (p *replayPlan) findGaps(maxExpiries int) *violation {
 
 	// firstReturn[k] is the earliest return in p.order[k:]. The replay needs it only if it has choices to make.
 	if len(p.gaps) > 0 || p.hasRevisionless || p.hasUnknownGrant {
-		p.firstReturn = make([]int64, len(p.order)+1)
-		p.firstReturn[len(p.order)] = math.MaxInt64
-		for k := len(p.order) - 1; k >= 0; k-- {
-			p.firstReturn[k] = min(p.firstReturn[k+1], p.history[p.order[k]].Return)
-		}
+		p.firstReturn = p.deadlinesOf(p.order, math.MaxInt64)
 	}
 	return nil
+}
+
+// deadlinesOf returns a deadline for each of ops (history indices), which must take effect before it or any later one
+// returns. nextReturn is the earliest return after ops, and becomes an extra element at the end.
+func (p *replayPlan) deadlinesOf(ops []int, nextReturn int64) []int64 {
+	deadlines := make([]int64, len(ops)+1)
+	deadlines[len(ops)] = nextReturn
+	p.updateDeadlines(ops, deadlines)
+	return deadlines
+}
+
+// updateDeadlines recomputes the first len(ops) deadlines from the one that follows them.
+func (p *replayPlan) updateDeadlines(ops []int, deadlines []int64) {
+	for k, i := range slices.Backward(ops) {
+		deadlines[k] = min(deadlines[k+1], p.history[i].Return)
+	}
 }

@@ -197,13 +197,9 @@ func (rp *replayer) recordWrongResponse(pos int) {
 	}
 
 	op := &rp.history[rp.order[pos]]
-	s := replayMismatch{op: rp.order[pos]}
-	switch {
-	case spec.IsLeaseRequest(op.Request):
-		// The reference store only accepts or rejects a lease response, and does not compute one.
-	case rp.err != nil:
-		s.err = rp.err
-	default:
+	s := replayMismatch{op: rp.order[pos], err: rp.err}
+	// The reference store only accepts or rejects a lease response, and does not compute one.
+	if rp.err == nil && !spec.IsLeaseRequest(op.Request) {
 		s.want = rp.store.Response(op.Request)
 	}
 	rp.recordMismatch(pos, s)
@@ -216,12 +212,11 @@ func (rp *replayer) failedKeys(pos int) *keySet {
 		return keys
 	}
 
-	keys := &keySet{}
 	if rp.hasRevisionless && rp.slots[pos].isRead() {
 		// All reads and lease requests of this revision were replayed together, and any of them may have failed.
-		keys.all = true
-		return keys
+		return &keySet{all: true}
 	}
+	keys := &keySet{}
 	keys.addRequest(rp.history[rp.order[pos]].Request)
 	return keys
 }

@@ -59,22 +59,6 @@ func (rp *replayer) linearizeReadSlot(from int) int {
 	return to
 }
 
-// deadlinesOf returns a deadline for each of ops (history indices), which must take effect before it or any later one
-// returns. nextReturn is the earliest return after ops, and becomes an extra element at the end.
-func (rp *replayer) deadlinesOf(ops []int, nextReturn int64) []int64 {
-	deadlines := make([]int64, len(ops)+1)
-	deadlines[len(ops)] = nextReturn
-	rp.updateDeadlines(ops, deadlines)
-	return deadlines
-}
-
-// updateDeadlines recomputes the first len(ops) deadlines from the one that follows them.
-func (rp *replayer) updateDeadlines(ops []int, deadlines []int64) {
-	for k, i := range slices.Backward(ops) {
-		deadlines[k] = min(deadlines[k+1], rp.history[i].Return)
-	}
-}
-
 // sortByLikelyOrder sorts ops (history indices) into the order that slotSearch tries first: that of the applied log,
 // as far as it is known, and otherwise that of the calls.
 //

@@ -20,7 +20,7 @@ func findTies(h linearize.History) ties.Predecessors {
 // enforceTies withdraws a pass whose order swaps two operations of one client, which the replay allows if their times
 // are equal. The history is a violation if the revisions force that swap, and otherwise it's left to porcupine.
 func (c *checker) enforceTies() {
-	v := c.verdict
+	v := &c.verdict
 	if v.Result != linearize.Linearizable {
 		return
 	}
