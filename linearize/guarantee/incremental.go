@@ -151,8 +151,7 @@ func (inc *Incremental) Apply(a *linearize.AppliedEntry) {
 	inc.servedBy = 0
 	err := inc.store.ApplyLogged(a.Request)
 	changed := inc.replayed.record(inc.entries, a, inc.store, mark, err)
-	compactions := inc.replayed.compactions
-	inc.replayed.compactions = lists.Last(compactions, maxCompactions)
+	inc.replayed.compactions = lists.Last(inc.replayed.compactions, maxCompactions)
 
 	inc.entries++
 	inc.recent = append(inc.recent, recentEntry{a.Request, mark, inc.store.Revision(), err == nil})

@@ -94,19 +94,15 @@ func (log *replayedLog) record(k int, a *linearize.AppliedEntry, s *spec.Store, 
 
 	// A Revision of 0 was not recorded, and contradicts nothing.
 	if a.Changed != changed || (changed && a.Revision != 0 && a.Revision != s.Revision()) {
+		created := "none"
+		if changed {
+			created = fmt.Sprintf("revision %d", s.Revision())
+		}
 		log.result.violatef(opsOf(a), s.Revision(),
 			"log entry %d (%s) claims to have created revision %d, but by the specification it creates %s",
-			a.Index, format.Shorten(a.Request.String()), a.Revision, formatNewRevision(changed, s.Revision()))
+			a.Index, format.Shorten(a.Request.String()), a.Revision, created)
 	}
 	return changed
-}
-
-// formatNewRevision returns "revision r" if a log entry changed the store, and "none" otherwise.
-func formatNewRevision(changed bool, r kv.Revision) string {
-	if changed {
-		return fmt.Sprintf("revision %d", r)
-	}
-	return "none"
 }
 
 // opsOf returns a slice with the history index of the client operation that caused entry, or nil if none did.

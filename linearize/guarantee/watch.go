@@ -257,41 +257,26 @@ func (w *watchChecker) checkEvent(e *kv.Event) bool {
 	case r < w.next:
 		w.violatef(r, "watch %s gets an event of revision %d twice or too late: it expects revision %d",
 			w.Name, r, w.next)
-		return false
+	case w.next > w.lastRevision():
+		w.violatef(r, "watch %s gets an event of revision %d: the log has no more events for it", w.Name, r)
 	case r > w.next || len(w.wanted) == 0:
-		w.violatef(r, "watch %s gets an event of revision %d: %s", w.Name, r, w.explainUnexpectedEvent())
-		return false
+		w.violatef(r, "watch %s gets an event of revision %d: it missed earlier events", w.Name, r)
 	case r <= w.progress:
 		w.violatef(r, "watch %s gets an event of revision %d after a progress notification of %d",
 			w.Name, r, w.progress)
-		return false
-	}
-
-	want := w.wanted[w.offset]
-	if !sameChange(*e, want) {
+	case !sameChange(*e, w.wanted[w.offset]):
 		w.violatef(r, "watch %s gets a wrong event at revision %d: %s, but the log contains %s",
-			w.Name, r, formatEvent(e), formatEvent(&want))
-		return false
-	}
-	if !w.prevKVMatches(e, &want) {
+			w.Name, r, formatEvent(e), formatEvent(&w.wanted[w.offset]))
+	case !w.prevKVMatches(e, &w.wanted[w.offset]):
 		w.violatef(r, "watch %s gets a wrong previous pair in the event of revision %d for %s", w.Name, r, e.KV.Key)
-		return false
+	default:
+		w.offset++
+		if w.offset == len(w.wanted) {
+			w.finishRevision()
+		}
+		return true
 	}
-
-	w.offset++
-	if w.offset == len(w.wanted) {
-		w.finishRevision()
-	}
-	return true
-}
-
-// explainUnexpectedEvent returns the reason to report when a watch receives an event out of sequence: it skipped
-// earlier events, or the log has no more events for it.
-func (w *watchChecker) explainUnexpectedEvent() string {
-	if w.next > w.lastRevision() {
-		return "the log has no more events for it"
-	}
-	return "it missed earlier events"
+	return false
 }
 
 // formatEvent formats a watch event as "put …" or "delete …", for a violation's message.
