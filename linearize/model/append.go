@@ -40,11 +40,10 @@ var appendKVModel = linearize.Model[appendState, appendInput, string]{
 	ReadOnly:  func(in appendInput, _ *string) bool { return in.f == "get" },
 	Feasible:  appendFeasible,
 	Describe: func(in appendInput, out *string) string {
-		desc := fmt.Sprintf("%s %s", in.f, in.key)
+		desc := in.f + " " + in.key
 		if in.f != "get" {
 			desc += " " + quoteSuffix(in.value)
-		}
-		if in.f == "get" && out != nil {
+		} else if out != nil {
 			return desc + ": " + quoteSuffix(*out)
 		}
 		return withOutcome(desc, out != nil)

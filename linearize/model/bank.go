@@ -157,8 +157,8 @@ func (b bank) adapter(_ []history.Entry, initial Initial) *adapter[bankState, ba
 	b.initial = initial
 	a := &adapter[bankState, bankInput, sortedMap]{
 		model: bankModel, explainPass: b.explainPass, explainUnconstrained: b.explainUnconstrained,
-		projections: func([]linearize.Event[bankInput, sortedMap]) []projection[bankInput, sortedMap] {
-			return []projection[bankInput, sortedMap]{{subject: "the total of all balances", apply: projectTotal}}
+		projections: func([]bankEvent) []projection[bankEvent] {
+			return []projection[bankEvent]{{subject: "the total of all balances", apply: projectTotal}}
 		},
 		initialState: func(s initialValue) (bankState, error) {
 			if _, isNumber := s.value.(int64); s.given && !s.observed && !isNumber {
@@ -200,7 +200,7 @@ func accountsOf(e *history.Entry) []string {
 }
 
 // projectTotal merges all accounts into one, which transfers don't change.
-func projectTotal(op *linearize.Event[bankInput, sortedMap]) bool {
+func projectTotal(op *bankEvent) bool {
 	var total int64
 	for _, account := range op.Output {
 		total += account.value.(int64)
@@ -217,9 +217,9 @@ func parseBank(e *history.Entry) (in bankInput, out sortedMap, err error) {
 	}
 
 	if e.F == "transfer" {
-		m, ok := e.Value.(map[string]any)
+		m, _ := e.Value.(map[string]any)
 		amount, isNumber := toScalar(m["amount"]).(int64)
-		if !ok || !isNumber || m["from"] == nil || m["to"] == nil {
+		if !isNumber || m["from"] == nil || m["to"] == nil {
 			return in, out, fmt.Errorf(`the value of a transfer must have "from", "to" and a whole "amount", found %s`,
 				history.Text(e.Value))
 		}

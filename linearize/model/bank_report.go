@@ -15,31 +15,29 @@ type bankEvent = linearize.Event[bankInput, sortedMap]
 // explainUnconstrained says why ops would pass whatever the bank did with the transfers, or returns "".
 func (b bank) explainUnconstrained(ops []bankEvent) string {
 	const remedy = ": read the accounts before and after the transfers, or give their balances, as in --initial a=100"
-	var reads []*bankEvent
+	reads := 0
+	firstCall, lastReturn := int64(math.MaxInt64), int64(math.MinInt64) // of the reads
 	hasTransfer := false
 	for i := range ops {
 		if op := &ops[i]; op.Input.transfer {
 			hasTransfer = hasTransfer || op.Outcome != linearize.Refused
 		} else if op.Outcome == linearize.Completed {
-			reads = append(reads, op)
+			reads++
+			firstCall, lastReturn = min(firstCall, op.Call), max(lastReturn, op.Return)
 		}
 	}
 
 	switch {
-	case len(reads) == 0:
+	case reads == 0:
 		return "no read shows what the transfers did: read the accounts at the end"
 	case b.knowsAnyBalance():
 		return ""
-	case len(reads) == 1:
+	case reads == 1:
 		return "the only read could show any balances, because the initial ones are unknown" + remedy
 	case !hasTransfer:
 		return ""
 	}
 
-	firstCall, lastReturn := int64(math.MaxInt64), int64(math.MinInt64)
-	for _, read := range reads {
-		firstCall, lastReturn = min(firstCall, read.Call), max(lastReturn, read.Return)
-	}
 	for i := range ops {
 		op := &ops[i]
 		mayFollowRead := op.Outcome == linearize.Unknown || op.Return >= firstCall

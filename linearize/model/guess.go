@@ -145,23 +145,13 @@ func SplitKeys(entries []history.Entry) ([]history.Entry, bool) {
 
 	split := slices.Clone(entries)
 	for i := range split {
-		splitKey(&split[i])
+		e := &split[i]
+		e.Key, e.Value, _ = asKeyValue(e.Value)
+		if _, result, ok := asKeyValue(e.Result); ok {
+			e.Result = result
+		}
 	}
 	return split, true
-}
-
-// splitKey splits e.Value into e.Key and e.Value if it is a pair [key value], and also strips the key from e.Result.
-func splitKey(e *history.Entry) {
-	key, value, ok := asKeyValue(e.Value)
-	if !ok {
-		return
-	}
-
-	e.Key = key
-	e.Value = value
-	if _, result, ok := asKeyValue(e.Result); ok {
-		e.Result = result
-	}
 }
 
 // asKeyValue splits v if it is a two-element list [key value].

@@ -282,7 +282,7 @@ func (t *hintSearch) failedOpHints() []string {
 	names := make([]string, len(failed))
 	for k, i := range failed {
 		e := &t.entries[i]
-		names[k] = fmt.Sprintf("operation %d (client %s: %s)", t.historyIndices[i], e.Name, e.DescribeCall())
+		names[k] = format.Operation(t.historyIndices[i], e.Name, e.DescribeCall())
 		if why := e.Err; why != nil && !errors.Is(why, format.ErrNoMessage) {
 			names[k] += fmt.Sprintf(", which failed with %v,", why)
 		}

@@ -60,80 +60,80 @@ func (in lockInput) describe(fence *int64) string {
 	return withOutcome(desc, fence != nil)
 }
 
-// lockModel returns the model of an initially free lock. Its owner may acquire it up to maxDepth times, and must
-// release it as often. Others can't acquire or release it in the meantime. Responses may contain a fencing token,
-// which must increase with each owner.
-func lockModel(maxDepth int) linearize.Model[lockState, lockInput, int64] {
-	return linearize.Model[lockState, lockInput, int64]{
-		Step: func(s lockState, in lockInput, out *int64) (lockState, bool) {
-			heldByOther := s.count > 0 && s.owner != in.owner && s.owner != anyOwner && in.owner != anyOwner
-			if s.count == 0 || s.owner == anyOwner {
-				s.owner = in.owner // the first operation that names an owner reveals who has the lock
-			}
+// lock holds the rules of an initially free lock. Its owner may acquire it up to maxDepth times, and must release it as
+// often, so 1 means that it is not reentrant. Others can't acquire or release it in the meantime. Responses may contain
+// a fencing token, which must increase with each owner.
+type lock struct{ maxDepth int }
 
-			if !in.acquire {
-				if s.count == 0 || heldByOther {
-					return s, false
-				}
-				if s.count--; s.count == 0 {
-					s.owner = ""
-					s.ownerToken = 0
-				}
-				return s, true
-			}
-
-			if heldByOther || s.count == maxDepth {
-				return s, false
-			}
-			s.count++
-
-			// *out is the fencing token, or 0 if the response has none.
-			if out == nil || *out == 0 || *out == s.ownerToken {
-				return s, true
-			}
-			// An owner has one token, which exceeds those of all earlier owners.
-			fits := s.ownerToken == 0 && *out > s.maxToken
-			s.maxToken, s.ownerToken = *out, *out
-			return s, fits
-		},
-		Hash: func(s lockState) uint64 {
-			return hashUint(hashString(s.owner) ^ uint64(s.count) ^ uint64(s.maxToken)<<32)
-		},
-		Partition: lockInput.partition,
-		Describe:  lockInput.describe,
+// step acquires or releases the lock.
+func (l lock) step(s lockState, in lockInput, out *int64) (lockState, bool) {
+	heldByOther := s.count > 0 && s.owner != in.owner && s.owner != anyOwner && in.owner != anyOwner
+	if s.count == 0 || s.owner == anyOwner {
+		s.owner = in.owner // the first operation that names an owner reveals who has the lock
 	}
+
+	if !in.acquire {
+		if s.count == 0 || heldByOther {
+			return s, false
+		}
+		if s.count--; s.count == 0 {
+			s.owner = ""
+			s.ownerToken = 0
+		}
+		return s, true
+	}
+
+	if heldByOther || s.count == l.maxDepth {
+		return s, false
+	}
+	s.count++
+
+	// *out is the fencing token, or 0 if the response has none.
+	if out == nil || *out == 0 || *out == s.ownerToken {
+		return s, true
+	}
+	// An owner has one token, which exceeds those of all earlier owners.
+	fits := s.ownerToken == 0 && *out > s.maxToken
+	s.maxToken, s.ownerToken = *out, *out
+	return s, fits
 }
 
-// lockAdapter returns a constructor of the model and the entry parser for locks that only their owner may release.
-// The owner may hold a lock up to maxDepth times; 1 means that it is not reentrant.
-func lockAdapter(maxDepth int) func([]history.Entry, Initial) *adapter[lockState, lockInput, int64] {
-	return func(entries []history.Entry, _ Initial) *adapter[lockState, lockInput, int64] {
-		a := &adapter[lockState, lockInput, int64]{model: lockModel(maxDepth), initialState: initiallyFree[lockState]}
-		owners := newOwnerResolver(entries, &a.assumptions)
+func (s lockState) hash() uint64 {
+	return hashUint(hashString(s.owner) ^ uint64(s.count) ^ uint64(s.maxToken)<<32)
+}
 
-		a.parse = func(e *history.Entry) (in lockInput, fence int64, err error) {
-			in = lockInput{acquire: isAcquire(e), key: e.Key}
-			if in.owner, err = owners.owner(e); err != nil {
-				return in, 0, err
-			}
-			if !owners.valueIsOwner {
-				noteUnusedValue(e, &a.assumptions)
-			}
-
-			// Only an acquisition with a result such as {:client "a" :fence 7} has a fencing token.
-			result, _ := e.Result.(map[string]any)
-			if _, named := clientOf(e); !named || !in.acquire || result["fence"] == nil {
-				return in, 0, expectLockResult(e, &a.assumptions, "client")
-			}
-			fence, isNumber := toScalar(result["fence"]).(int64)
-			switch {
-			case !isNumber:
-				return in, 0, fmt.Errorf("a fence must be a whole number, found %s", history.Text(result["fence"]))
-			case fence == 0:
-				a.assumptions.Add("ignored-field", e.ReturnLine, "a fence of 0 means that the client got no token")
-			}
-			return in, fence, expectLockResult(e, &a.assumptions, "client", "fence")
-		}
-		return a
+// adapter returns a model of locks that only their owner may release, and a parser for its operations in history files.
+func (l lock) adapter(entries []history.Entry, _ Initial) *adapter[lockState, lockInput, int64] {
+	a := &adapter[lockState, lockInput, int64]{
+		model: linearize.Model[lockState, lockInput, int64]{
+			Step: l.step, Hash: lockState.hash, Partition: lockInput.partition, Describe: lockInput.describe,
+		},
+		initialState: initiallyFree[lockState],
 	}
+	owners := newOwnerResolver(entries, &a.assumptions)
+
+	a.parse = func(e *history.Entry) (in lockInput, fence int64, err error) {
+		in = lockInput{acquire: isAcquire(e), key: e.Key}
+		if in.owner, err = owners.owner(e); err != nil {
+			return in, 0, err
+		}
+		if !owners.valueIsOwner {
+			noteUnusedValue(e, &a.assumptions)
+		}
+
+		// Only an acquisition with a result such as {:client "a" :fence 7} has a fencing token.
+		result, _ := e.Result.(map[string]any)
+		if _, named := clientOf(e); !named || !in.acquire || result["fence"] == nil {
+			return in, 0, expectLockResult(e, &a.assumptions, "client")
+		}
+		fence, isNumber := toScalar(result["fence"]).(int64)
+		switch {
+		case !isNumber:
+			return in, 0, fmt.Errorf("a fence must be a whole number, found %s", history.Text(result["fence"]))
+		case fence == 0:
+			a.assumptions.Add("ignored-field", e.ReturnLine, "a fence of 0 means that the client got no token")
+		}
+		return in, fence, expectLockResult(e, &a.assumptions, "client", "fence")
+	}
+	return a
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/linearize/history"
 )
@@ -23,7 +24,7 @@ type microOp struct {
 }
 
 // fullKey identifies op's register among those of all groups.
-func (op *microOp) fullKey() string {
+func (op microOp) fullKey() string {
 	if op.group == "" {
 		return op.key
 	}
@@ -43,6 +44,9 @@ func (in multiInput) group() string {
 
 // multiOutput holds the values that the reads of a transaction returned, in order.
 type multiOutput []any
+
+// multiEvent is a transaction in a history.
+type multiEvent = linearize.Event[multiInput, multiOutput]
 
 // multiRegisterModel returns a model of registers that transactions read and write. A
 // transaction takes effect at one moment, and sees its own writes. The state contains the
@@ -121,15 +125,9 @@ func multiRegisterAdapter(entries []history.Entry, initial Initial) *adapter[sta
 	return &adapter[stateMap, multiInput, multiOutput]{
 		model: m, parse: parse, projections: keyProjections,
 		initialState: func(initialValue) (stateMap, error) { return stateMap{}, nil }, // Step looks up initial values
-		markFirstObservers: func(ops []linearize.Event[multiInput, multiOutput]) {
-			first := firstObserverFunc(ops, func(op *linearize.Event[multiInput, multiOutput]) []string {
-				keys := make([]string, len(op.Input))
-				for i := range op.Input {
-					keys[i] = op.Input[i].fullKey()
-				}
-				return keys
-			})
-
+		markFirstObservers: func(ops []multiEvent) {
+			keysOf := func(txn *multiEvent) []string { return lists.Map(txn.Input, microOp.fullKey) }
+			first := firstObserverFunc(ops, keysOf)
 			for i := range ops {
 				for k := range ops[i].Input {
 					op := &ops[i].Input[k]
@@ -141,7 +139,7 @@ func multiRegisterAdapter(entries []history.Entry, initial Initial) *adapter[sta
 }
 
 // keyProjections follows each key on its own.
-func keyProjections(ops []linearize.Event[multiInput, multiOutput]) (list []projection[multiInput, multiOutput]) {
+func keyProjections(ops []multiEvent) (list []projection[multiEvent]) {
 	keys := map[string]bool{}
 	for i := range ops {
 		for _, op := range ops[i].Input {
@@ -150,7 +148,7 @@ func keyProjections(ops []linearize.Event[multiInput, multiOutput]) (list []proj
 	}
 
 	for _, key := range slices.Sorted(maps.Keys(keys)) {
-		apply := func(txn *linearize.Event[multiInput, multiOutput]) bool {
+		apply := func(txn *multiEvent) bool {
 			in := txn.Input
 			out := txn.Output
 			txn.Input = nil
@@ -169,7 +167,7 @@ func keyProjections(ops []linearize.Event[multiInput, multiOutput]) (list []proj
 			}
 			return txn.Input != nil
 		}
-		list = append(list, projection[multiInput, multiOutput]{subject: "the key " + key, apply: apply})
+		list = append(list, projection[multiEvent]{subject: "the key " + key, apply: apply})
 	}
 	return list
 }

@@ -72,8 +72,8 @@ var All = []Named{
 	{"queue", []string{"enqueue", "dequeue", "drain"}, prepareWith(listAdapter("enqueue"))},
 	{"stack", []string{"push", "pop"}, prepareWith(listAdapter("push"))},
 	{"mutex", lockFunctions, prepareWith(mutexAdapter)},
-	{"lock", lockFunctions, prepareWith(lockAdapter(1))},
-	{"reentrant-lock", lockFunctions, prepareWith(lockAdapter(1 << 30))},
+	{"lock", lockFunctions, prepareWith(lock{maxDepth: 1}.adapter)},
+	{"reentrant-lock", lockFunctions, prepareWith(lock{maxDepth: 1 << 30}.adapter)},
 	{"semaphore", []string{"acquire", "release"}, prepareWith(semaphoreAdapter)},
 	{"bank", []string{"transfer", "read"}, prepareWith(bank{mayOverdraw: true}.adapter)},
 }
@@ -130,7 +130,7 @@ type adapter[S, I, O any] struct {
 	// when the initial state is unknown.
 	markFirstObservers func([]linearize.Event[I, O])
 	// projections, if not nil, lists the aspects of a history that can be checked on their own.
-	projections func([]linearize.Event[I, O]) []projection[I, O]
+	projections func([]linearize.Event[I, O]) []projection[linearize.Event[I, O]]
 	// formatMismatch, if not nil, says how the response of op is wrong about the aspect of the i-th projection.
 	formatMismatch func(i int, op *linearize.Event[I, O]) string
 	// assumptions collects the choices that parse has made.

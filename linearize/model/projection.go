@@ -12,11 +12,11 @@ import (
 //
 // Timeouts that change different parts of a state multiply its possible values: 20 adds to a set give a million. A
 // projection drops most of them, so it can prove a violation where the search gives up.
-type projection[I, O any] struct {
+type projection[Event any] struct {
 	// subject names the aspect, such as "the key x". It is not needed if the adapter has formatMismatch.
 	subject string
 	// apply reduces a copy of an operation to the aspect. It returns false if the operation is irrelevant to it.
-	apply func(*linearize.Event[I, O]) bool
+	apply func(*Event) bool
 }
 
 // opsPerStep is the charge for projecting, without which a history with many elements would take quadratic time.
@@ -85,8 +85,8 @@ func (p *prepared[S, I, O]) addMismatch(v *linearize.Verdict, opts linearize.Opt
 }
 
 // project returns the projection of history, and the index in history of each of its operations.
-func (x *projection[I, O]) project(history []linearize.Event[I, O]) (ops []linearize.Event[I, O], indices []int) {
-	var op linearize.Event[I, O] // outside the loop, so that it is allocated once
+func (x *projection[Event]) project(history []Event) (ops []Event, indices []int) {
+	var op Event // outside the loop, so that it is allocated once
 	for i := range history {
 		op = history[i]
 		if x.apply(&op) {

@@ -15,6 +15,9 @@ type listInput struct {
 	value  any
 }
 
+// listEvent is an operation on a queue or a stack.
+type listEvent = linearize.Event[listInput, any]
+
 // listModel is the sequential specification of a queue and of a stack. Removing from an empty one returns nil.
 var listModel = linearize.Model[listState, listInput, any]{
 	Step: func(s listState, in listInput, out *any) (listState, bool) {
@@ -113,19 +116,19 @@ func listAdapter(insert string) func([]history.Entry, Initial) *adapter[listStat
 }
 
 // valueProjections follows each removed value on its own, which shows if it was removed more often than inserted.
-func valueProjections(ops []linearize.Event[listInput, any]) (list []projection[listInput, any]) {
+func valueProjections(ops []listEvent) (list []projection[listEvent]) {
 	for _, value := range removedValues(ops) {
-		apply := func(op *linearize.Event[listInput, any]) bool {
+		apply := func(op *listEvent) bool {
 			return op.Input.value == value || (op.Outcome == linearize.Completed && op.Output == value)
 		}
-		list = append(list, projection[listInput, any]{subject: "the value " + history.Text(value), apply: apply})
+		list = append(list, projection[listEvent]{subject: "the value " + history.Text(value), apply: apply})
 	}
 	return list
 }
 
 // removedValues lists each removed value once. Those that were removed more often than inserted come first, because a
 // long history doesn't have the budget to follow every value.
-func removedValues(ops []linearize.Event[listInput, any]) (values []any) {
+func removedValues(ops []listEvent) (values []any) {
 	insertions, removals := map[any]int{}, map[any]int{}
 	for i := range ops {
 		switch op := &ops[i]; {

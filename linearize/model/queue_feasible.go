@@ -34,9 +34,8 @@ func enqueuesDistinctValues(entries []history.Entry) bool {
 //
 // If the two enqueues don't overlap, there's no other order to try. The predicate then accepts the state so that the
 // search usually fails at the dequeue, which is the operation to blame.
-func queueFeasible(ops []linearize.Event[listInput, any]) func(listState) bool {
-	type event = *linearize.Event[listInput, any]
-	enqueues, dequeues := map[any]event{}, map[any]event{}
+func queueFeasible(ops []listEvent) func(listState) bool {
+	enqueues, dequeues := map[any]*listEvent{}, map[any]*listEvent{}
 	firstUnknownCall := int64(math.MaxInt64) // a dequeue without a response might remove any element
 	for i := range ops {
 		switch op := &ops[i]; {

@@ -85,9 +85,7 @@ var registerModel = linearize.Model[any, *registerInput, registerOutput]{
 		_, hidden := s.(unknownValue)
 		return s, !hidden
 	},
-	Describe: func(in *registerInput, out *registerOutput) string {
-		return in.describeCall() + ": " + in.describeResult(out)
-	},
+	Describe: (*registerInput).describe,
 }
 
 // step applies a read or compare-and-swap to a register whose initial value is still unknown. It returns the next
@@ -107,30 +105,22 @@ func (u unknownValue) step(input *registerInput, output *registerOutput) (any, b
 	return u.exclude(input.old), true
 }
 
-// describeCall formats the operation without its result, such as "write x 3" or "cas x 1 to 2".
-func (in *registerInput) describeCall() string {
-	switch in.f {
-	case write:
-		return fmt.Sprintf("%s %s", withKey("write", in.key), history.Text(in.value))
-	case cas:
-		return fmt.Sprintf("%s %s to %s", withKey("cas", in.key), history.Text(in.old), history.Text(in.value))
-	case read:
-	}
-	return withKey("read", in.key)
-}
-
-// describeResult formats the operation's result: the value read, "ok", "another value" for a failed compare-and-swap,
-// or "no response" if out is nil.
-func (in *registerInput) describeResult(out *registerOutput) string {
+// describe formats the operation with its result, such as "write x 3: ok" or "cas x 1 to 2: another value". out is nil
+// if there was no response.
+func (in *registerInput) describe(out *registerOutput) string {
+	desc := withKey("read", in.key)
 	switch {
-	case out == nil:
-		return "no response"
-	case in.f == read:
-		return history.Text(out.value)
-	case in.f == cas && !out.ok:
-		return "another value"
+	case in.f == write:
+		desc = withKey("write", in.key) + " " + history.Text(in.value)
+	case in.f == cas:
+		desc = withKey("cas", in.key) + " " + history.Text(in.old) + " to " + history.Text(in.value)
+		if out != nil && !out.ok {
+			return desc + ": another value"
+		}
+	case out != nil:
+		return desc + ": " + history.Text(out.value)
 	}
-	return "ok"
+	return withOutcome(desc, out != nil)
 }
 
 // registerAdapter returns a model of compare-and-swap registers, and a parser for its operations in history files.

@@ -124,6 +124,9 @@ type setOutput struct {
 	isTested bool
 }
 
+// setEvent is an operation on a set.
+type setEvent = linearize.Event[setInput, setOutput]
+
 // step is the sequential specification of a set.
 func (s setState) step(in setInput, out *setOutput) (setState, bool) {
 	switch {
@@ -181,9 +184,9 @@ func setAdapter(entries []history.Entry, initial Initial) *adapter[setState, set
 }
 
 // projections follows each element on its own. The n-th projection is that of element n.
-func (e *setElements) projections([]linearize.Event[setInput, setOutput]) (list []projection[setInput, setOutput]) {
+func (e *setElements) projections([]setEvent) (list []projection[setEvent]) {
 	for n := range e.values {
-		apply := func(op *linearize.Event[setInput, setOutput]) bool {
+		apply := func(op *setEvent) bool {
 			if op.Input.f == "read" && op.Outcome == linearize.Completed {
 				op.Input.f = "contains"
 				op.Input.element = n
@@ -191,13 +194,13 @@ func (e *setElements) projections([]linearize.Event[setInput, setOutput]) (list 
 			}
 			return op.Input.element == n
 		}
-		list = append(list, projection[setInput, setOutput]{apply: apply})
+		list = append(list, projection[setEvent]{apply: apply})
 	}
 	return list
 }
 
 // formatMismatch says what is wrong about element n in the response of op, a read or contains.
-func (e *setElements) formatMismatch(n int, op *linearize.Event[setInput, setOutput]) string {
+func (e *setElements) formatMismatch(n int, op *setEvent) string {
 	problem := "missing"
 	if op.Output.isPresent || op.Output.all.bits.has(n) {
 		problem = "unexpected"

@@ -11,7 +11,7 @@ import (
 // setSolver decides the history of a set without removes. See "Sets that only grow" in the package documentation.
 // An operation is its index in ops. These are in call order, so an index also stands for the time of that call.
 type setSolver struct {
-	ops   []linearize.Event[setInput, setOutput]
+	ops   []setEvent
 	start setState
 	// byElement holds each element's adds and calls of contains.
 	byElement map[int][]int
@@ -23,7 +23,7 @@ type setSolver struct {
 }
 
 // solveSet implements Model.Solve.
-func solveSet(start setState, ops []linearize.Event[setInput, setOutput], _ func() bool) linearize.Solution {
+func solveSet(start setState, ops []setEvent, _ func() bool) linearize.Solution {
 	s := &setSolver{ops: ops, start: start, byElement: map[int][]int{}, lastRead: noOp, present: start.present.bits}
 	var reads []int
 	var mentioned *bitSet

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/linearize/history"
 )
 
@@ -34,10 +35,7 @@ func (c sortedMap) get(key string) any {
 
 // String returns text such as `{a 7, b 10}`.
 func (c sortedMap) String() string {
-	items := make([]string, len(c))
-	for i, e := range c {
-		items[i] = e.key + " " + history.Text(e.value)
-	}
+	items := lists.Map(c, func(e mapEntry) string { return e.key + " " + history.Text(e.value) })
 	return "{" + strings.Join(items, ", ") + "}"
 }
 
