@@ -21,8 +21,7 @@ import (
 // ReadReport reads a report of etcd's robustness tests: a directory that contains client-1, client-2 and so on. The
 // operations of all clients form one history, in call order.
 func ReadReport(report fs.FS) (File, error) {
-	b := newFileBuilder(Options{})
-	b.Format = EtcdReport
+	b := newFileBuilder(Options{Format: EtcdReport})
 	readOperations := func(in *bufio.Reader, _ string) error { return b.readEtcdOperations(in) }
 	if err := readEach(report, "client-*/operations.json", readOperations); err != nil {
 		return File{}, err

@@ -2,6 +2,7 @@ package history
 
 import (
 	"bufio"
+	"cmp"
 	"fmt"
 	"math"
 
@@ -91,17 +92,12 @@ func (r etcdWatchResponse) response() (WatchResponse, error) {
 	if response.Received <= 0 {
 		response.Received = math.MaxInt64
 	}
-	if err != nil {
-		return response, err
-	}
-	return response, rejectLeftover(&r, "the response of a watch")
+	return response, cmp.Or(err, rejectLeftover(&r, "the response of a watch"))
 }
 
 func (e etcdWatchEvent) event() (event WatchEvent, err error) {
 	key, revision := take(&e.Key), take(&e.Revision)
-	if e.IsCreate != nil && !*e.IsCreate {
-		event.Existed = true
-	}
+	event.Existed = e.IsCreate != nil && !*e.IsCreate
 
 	switch kind := take(&e.Type); kind {
 	case etcdDelete:

@@ -84,9 +84,6 @@ func closestName(name string, validNames []string) (string, bool) {
 	return best, best != ""
 }
 
-// isLineField reports whether name is a valid top-level field in a line of a JSON history.
-func isLineField(name string) bool { return slices.Contains(allLineFields, name) }
-
 // internName returns name as a string, without allocating if it's a known field.
 func internName(name []byte) string {
 	for _, known := range allLineFields {

@@ -57,7 +57,7 @@ func (j *jsonReader) addLine(r *record) error {
 		return j.skipRunLine(r, kind)
 	}
 	for _, f := range r.fields {
-		if !isLineField(f.name) {
+		if !slices.Contains(allLineFields, f.name) {
 			return unknownFieldError(f.name, lineFields)
 		}
 	}

@@ -61,7 +61,7 @@ type fileBuilder struct {
 
 func newFileBuilder(options Options) *fileBuilder {
 	return &fileBuilder{
-		options: options, inFlight: map[string]int{}, clientIDs: map[string]int{},
+		Format: options.Format, options: options, inFlight: map[string]int{}, clientIDs: map[string]int{},
 		spellings: map[[2]string]any{}, opNumbers: map[int]int64{},
 	}
 }

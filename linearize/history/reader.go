@@ -112,7 +112,6 @@ func Read(in io.Reader, options Options) (File, error) {
 
 	// Each of these reads until an error, which is io.EOF if all is well.
 	b := newFileBuilder(options)
-	b.Format = options.Format
 	switch options.Format {
 	case EDN:
 		err = b.readEDN(buffered)

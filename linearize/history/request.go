@@ -219,7 +219,10 @@ func (d *strictDecoder) decode(b []byte, dst any, validNames []string) error {
 			return unknownFieldError(name, validNames)
 		}
 	}
-	return simplifyJSONError(err)
+	if typed, ok := errors.AsType[*json.UnmarshalTypeError](err); ok { // its own message has the names of Go types
+		return fmt.Errorf("%q can't be a %s", typed.Field, typed.Value)
+	}
+	return err
 }
 
 // request converts r to a kv.Request, which is nil if r is nil. It fails unless exactly one field of r is set.
@@ -369,12 +372,4 @@ func encodeTxn(r kv.TxnRequest) (*requestJSON, error) {
 	success, err1 := tryConvert(r.Success, encodeRequest)
 	failure, err2 := tryConvert(r.Failure, encodeRequest)
 	return &requestJSON{Txn: &txnJSON{compare, success, failure}}, cmp.Or(err1, err2)
-}
-
-// simplifyJSONError rewrites a json.UnmarshalTypeError without Go type names, and returns other errors unchanged.
-func simplifyJSONError(err error) error {
-	if typed, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
-		return fmt.Errorf("%q can't be a %s", typed.Field, typed.Value)
-	}
-	return err
 }
