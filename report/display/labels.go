@@ -1,6 +1,7 @@
 package display
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -100,12 +101,7 @@ func isWrite(r kv.Request) bool { return !kv.ReadOnly(r) }
 
 func formatPair(key, value string) string { return key + " = " + formatValue(value) }
 
-func formatValue(value string) string {
-	if value == "" {
-		return `""`
-	}
-	return value
-}
+func formatValue(value string) string { return cmp.Or(value, `""`) }
 
 // formatSpan returns a single key as it was typed, and a range as etcdctl's arguments.
 func formatSpan(s kv.Span) string {

@@ -99,7 +99,9 @@ func writeRerun(w *markup.Writer, info Page, s *scenario.Scenario) {
 func (b *Violation) write(w *markup.Writer, s *scenario.Scenario, evidence []trace.Table) {
 	w.Verdict("violation", b.Property+" is violated", "")
 	w.Printf("<p>%s</p>\n", b.Detail)
-	writeMeaning(w, b.Property)
+	if meaning := check.Meaning(b.Property); meaning != "" { // only a built-in property has one
+		w.Printf("<p class=\"soft\"><b>%s</b> means: %s</p>\n", b.Property, meaning)
+	}
 	if b.Excuse != "" {
 		w.Printf("<p class=\"soft\">This violation is excused by a fault that no cluster survives: %s.</p>\n", b.Excuse)
 	}
@@ -177,14 +179,6 @@ func writeEvidence(w *markup.Writer, tables []trace.Table) {
 	}
 }
 
-// writeMeaning writes an HTML paragraph that explains the named property, such as ElectionSafety, if it is a built-in
-// one.
-func writeMeaning(w *markup.Writer, property string) {
-	if text := check.Meaning(property); text != "" {
-		w.Printf("<p class=\"soft\"><b>%s</b> means: %s</p>\n", property, text)
-	}
-}
-
 // writeResult writes whether the run has passed, as the last line of castaway run does.
 func writeResult(w *markup.Writer, result *scenario.Result) {
 	classes := [...]linearize.Result{
@@ -228,11 +222,11 @@ func writeLinks(w *markup.Writer, info Page) {
 // for points in time into both the table and the diagram.
 func (r *Recorder) annotate(s *scenario.Scenario) {
 	for _, c := range s.Captions() {
-		r.lines = append(r.lines, traceLine{at: time.Duration(c.At), isCaption: true, text: c.Text})
+		r.lines = append(r.lines, traceLine{at: time.Duration(c.At), class: "caption", text: c.Text})
 	}
 	for _, m := range s.Marks() {
 		drawn := spacetime.Mark{At: time.Duration(m.At), Text: "◆ " + m.Name}
-		r.lines = append(r.lines, traceLine{at: drawn.At, isCaption: true, text: drawn.Text})
+		r.lines = append(r.lines, traceLine{at: drawn.At, class: "caption", text: drawn.Text})
 		// This score ranks the author's marks above elections and faults, but below violations.
 		r.marks = append(r.marks, mark{Mark: drawn, kind: trace.ActionDone, score: 200, named: true})
 	}
@@ -261,7 +255,7 @@ func (p *runDiagram) writeCloseUps(w *markup.Writer) {
 	}
 
 	w.Printf("<h2>A closer look</h2>\n")
-	p.VisibleClasses = spacetime.AllClasses()
+	p.NumVisibleClasses = spacetime.NumClasses
 	for _, s := range list {
 		w.Printf(`<h3>%s</h3><div class="strips" tabindex="0">`, s.title)
 		p.Draw(w, s.from, s.to)
@@ -273,7 +267,6 @@ func (p *runDiagram) writeCloseUps(w *markup.Writer) {
 // uneventful periods.
 func (p *runDiagram) writeStrips(w *markup.Writer) {
 	strips, omitted := p.strips()
-	p.VisibleClasses = spacetime.ClassSet{}
 	unseen := p.chooseClasses(strips)
 	if n := len(p.Operations) - maxDrawnOps; n > 0 {
 		p.Operations = p.Operations[:maxDrawnOps]
@@ -334,24 +327,7 @@ func (p *runDiagram) writeLegend(w *markup.Writer) {
 func (r *Recorder) writeTrace(w *markup.Writer, s *scenario.Scenario) {
 	w.Printf("<h2>Trace</h2>\n<table>\n")
 	for _, l := range r.lines {
-		class := ""
-		switch l.kind {
-		case trace.RoleChanged:
-			class = "election"
-		case trace.ActionDone, trace.MemberCrashed, trace.MemberStarted, trace.DiskFailed,
-			trace.DataLossDetected, trace.LinkFlapped:
-			class = "fault"
-		case trace.OpUnknown:
-			class = "open"
-		case trace.PropertyViolated:
-			class = "bad"
-		default:
-		}
-		if l.isCaption {
-			class = "caption"
-		}
-
-		w.Printf(`<tr class="%s"><td>%s</td><td>%s</td></tr>`+"\n", class, spacetime.FormatTime(l.at),
+		w.Printf(`<tr class="%s"><td>%s</td><td>%s</td></tr>`+"\n", l.class, spacetime.FormatTime(l.at),
 			markup.Clip(l.text, 4*spacetime.MaxTitle))
 	}
 	w.Printf("</table>\n")

@@ -55,10 +55,16 @@ type mark struct {
 // traceLine is one row of the report's table of events.
 type traceLine struct {
 	at   time.Duration
-	kind trace.Kind
 	text string
-	// isCaption is set if the row holds commentary by the scenario's author instead of a simulator event.
-	isCaption bool
+	// class is the row's class in the style sheet, if any. It is "caption" for commentary by the scenario's author.
+	class string
+}
+
+// lineClasses holds the classes of the events that stand out in the table.
+var lineClasses = map[trace.Kind]string{
+	trace.RoleChanged: "election", trace.OpUnknown: "open", trace.PropertyViolated: "bad",
+	trace.ActionDone: "fault", trace.MemberCrashed: "fault", trace.MemberStarted: "fault", trace.DiskFailed: "fault",
+	trace.DataLossDetected: "fault", trace.LinkFlapped: "fault",
 }
 
 // Observe records the events of w's last step, and any change of member states or partitions. Call it after every
@@ -105,7 +111,7 @@ func (r *Recorder) recordEvent(e *trace.Event) {
 		r.omittedLines++
 		return
 	}
-	r.lines = append(r.lines, traceLine{at: time.Duration(e.Time), kind: e.Kind, text: text})
+	r.lines = append(r.lines, traceLine{at: time.Duration(e.Time), text: text, class: lineClasses[e.Kind]})
 }
 
 // recordSend records the Raft message that event e sends, to be drawn in the report. Beyond maxMessages, messages are

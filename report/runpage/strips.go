@@ -146,7 +146,7 @@ func (p *runDiagram) conflictStrip() []strip {
 	return []strip{s}
 }
 
-// chooseClasses sets p.VisibleClasses so that the strips show at most maxDrawnMessages messages. It returns a label
+// chooseClasses sets p.NumVisibleClasses so that the strips show at most maxDrawnMessages messages. It returns a label
 // for each omitted class, such as "900 heartbeats".
 func (p *runDiagram) chooseClasses(strips []strip) (omitted []string) {
 	var count [spacetime.NumClasses]int
@@ -157,11 +157,12 @@ func (p *runDiagram) chooseClasses(strips []strip) (omitted []string) {
 	}
 
 	// Classes are admitted in order. Once one does not fit, all later ones are omitted too.
+	p.NumVisibleClasses = 0
 	room := maxDrawnMessages
 	for c := range spacetime.NumClasses {
 		room -= count[c]
 		if room >= 0 {
-			p.VisibleClasses[c] = true
+			p.NumVisibleClasses++
 		} else if count[c] > 0 {
 			omitted = append(omitted, fmt.Sprintf("%d %s", count[c], c))
 		}

@@ -21,8 +21,8 @@ type Diagram struct {
 	Operations []Operation
 	// Clients are the names of the clients, in the order of their lanes.
 	Clients []string
-	// VisibleClasses selects the kinds of messages to draw.
-	VisibleClasses ClassSet
+	// NumVisibleClasses says how many of the classes of messages to draw, starting with the most important one.
+	NumVisibleClasses Class
 	// HideOperationText draws client operations as bars without labels or tooltips.
 	HideOperationText bool
 }
@@ -63,7 +63,11 @@ type label struct {
 // while scrolling.
 func (p *Diagram) Draw(out *markup.Writer, from, to time.Duration) {
 	v := &stripRenderer{Diagram: p, Writer: &markup.Writer{}, from: from, to: to}
-	v.lanes = v.visibleClients()
+	for _, client := range p.Clients {
+		if len(v.lanes) < maxLanes && v.operationsOf(client) != nil {
+			v.lanes = append(v.lanes, client)
+		}
+	}
 	rows := v.layoutLabels()
 	v.top = rows*rowHeight + 6
 	v.bottom = v.top + len(p.Members)*memberHeight
@@ -119,13 +123,11 @@ func (v *stripRenderer) laneIndex(id int) int {
 	return slices.IndexFunc(v.Members, func(m Member) bool { return m.ID == id })
 }
 
-// visibleClients returns the names of up to maxLanes clients with operations in the time range being drawn.
-func (v *stripRenderer) visibleClients() []string {
-	var list []string
-	for _, name := range v.Clients {
-		shows := func(o Operation) bool { return o.Client == name && v.overlaps(o.From, o.To) }
-		if len(list) < maxLanes && slices.ContainsFunc(v.Operations, shows) {
-			list = append(list, name)
+// operationsOf returns client's operations in the time range being drawn.
+func (v *stripRenderer) operationsOf(client string) (list []*Operation) {
+	for i := range v.Operations {
+		if o := &v.Operations[i]; o.Client == client && v.overlaps(o.From, o.To) {
+			list = append(list, o)
 		}
 	}
 	return list
@@ -281,13 +283,7 @@ func (v *stripRenderer) drawClients() {
 		y := v.bottom + lane*clientHeight
 		v.Printf(`<line class="lane" x1="0" x2="%d" y1="%d" y2="%d"/>`, v.clampedX(v.End), y+barHeight/2, y+barHeight/2)
 
-		var here []*Operation
-		for i := range v.Operations {
-			if o := &v.Operations[i]; o.Client == name && v.overlaps(o.From, o.To) {
-				here = append(here, o)
-			}
-		}
-
+		here := v.operationsOf(name)
 		for i, o := range here {
 			labelEnd := stripWidth
 			if i+1 < len(here) {

@@ -78,7 +78,7 @@ func TestMessages(t *testing.T) {
 		{"hidden class", Message{Sent: 1010 * ms, Class: Heartbeats}, "", 0},
 	} {
 		c.message.From, c.message.To = 1, 2
-		root := render(t, Diagram{Messages: []Message{c.message}, VisibleClasses: ClassSet{Votes: true}})
+		root := render(t, Diagram{Messages: []Message{c.message}, NumVisibleClasses: Votes + 1})
 		path := ""
 		for _, e := range root.find(classStyle[c.message.Class]) {
 			path += e.Path

@@ -18,7 +18,7 @@ func (v *stripRenderer) drawMessages() {
 		if m.Status == InFlight {
 			ended = v.End
 		}
-		if !v.VisibleClasses[m.Class] || !v.overlaps(m.Sent, ended) {
+		if m.Class >= v.NumVisibleClasses || !v.overlaps(m.Sent, ended) {
 			continue
 		}
 

@@ -75,18 +75,6 @@ var classStyle = [NumClasses]string{"votes", "snapshots", "forwards", "reads", "
 // String returns the name of a class in the legend: "heartbeats".
 func (c Class) String() string { return classLabels[c] }
 
-// ClassSet is a set of message classes.
-type ClassSet [NumClasses]bool
-
-// AllClasses returns the set of all message classes, for drawing every message.
-func AllClasses() ClassSet {
-	var all ClassSet
-	for c := range all {
-		all[c] = true
-	}
-	return all
-}
-
 // Message is a message between members.
 type Message struct {
 	From, To    int
