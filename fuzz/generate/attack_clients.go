@@ -25,6 +25,7 @@ func staleReads(rng Source) []sequence {
 // staleLeases returns fault sequences that slow down a leader's clock, elect a new leader, and then read from the old
 // leader, which may still trust its lease.
 func staleLeases(rng Source) []sequence {
+	campaign := afterElectionTimeout(forceTimeout(other))
 	return []sequence{{repeats: 3, timeout: 2 * unit.Second, steps: []step{
 		{when: isElected, maxDelay: 100 * ms, do: together(
 			writeAt(self), slowClock(self), maybe(fastClock(other)), maybe(fastClock(other)),
@@ -34,10 +35,7 @@ func staleLeases(rng Source) []sequence {
 				transferTo(anyOther),
 				partition(self),
 			)),
-			afterElectionTimeout(forceTimeout(other)),
-			afterElectionTimeout(forceTimeout(other)),
-			afterElectionTimeout(forceTimeout(other)),
-			afterElectionTimeout(forceTimeout(other)),
+			campaign, campaign, campaign, campaign,
 		)},
 		{when: isElected, member: otherMember, do: together(
 			writeAt(self),

@@ -16,7 +16,6 @@ import (
 // role, from an earlier term, the same, and a later one. See holdAcrossRoles.
 func AcrossRoles(p *Profile, core *Core, rng Source) (fuzz.Case, fuzz.Observer) {
 	c := Case(p, rng).Config
-	c.Schedule = []action.Scheduled{*lastAction(&c)}
 	frequentSnapshots(rng, &c)
 	c.Options.Forward = true
 	c.Options.PreVote = rng.CoinFlip("pre-vote")

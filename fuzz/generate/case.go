@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/castaway-kv/castaway/fuzz"
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raft"
@@ -86,6 +87,12 @@ func randomLoadTime(seed uint64) unit.Time {
 // addAction appends a to the schedule of c.
 func addAction(c *raftsim.Config, at unit.Time, a action.Action) {
 	c.Schedule = append(c.Schedule, action.Scheduled{At: at, Action: a})
+}
+
+// removeInvalidActions removes the actions that refer to missing members and clients from c.
+func removeInvalidActions(c *raftsim.Config) {
+	scope := c.Scope()
+	c.Schedule = lists.Filter(c.Schedule, func(s action.Scheduled) bool { return s.Validate(scope) == nil })
 }
 
 // lastAction returns the end of the schedule. In a generated case, that is the action.Settle that ends the faults.

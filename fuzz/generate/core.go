@@ -31,12 +31,7 @@ func (k *Core) Apply(x *fuzz.Case) {
 	x.Config.Schedule = lists.Filter(x.Config.Schedule, func(s action.Scheduled) bool {
 		return k.allows(s.Action)
 	})
-
-	// An action may name a member that is no longer added.
-	scope := x.Config.Scope()
-	x.Config.Schedule = lists.Filter(x.Config.Schedule, func(s action.Scheduled) bool {
-		return s.Validate(scope) == nil
-	})
+	removeInvalidActions(&x.Config) // an action may name a member that is no longer added
 }
 
 // allows reports whether this Raft implementation is designed to tolerate act. A nil Core allows every action.

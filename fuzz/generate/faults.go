@@ -447,10 +447,11 @@ func randomReconfigure(s *scheduleBuilder) action.Action {
 		return action.Reconfigure{Remove: old}
 	}
 
-	added := s.newMemberIDs(1)
+	count := 1
 	if changesTwo {
-		added = append(added, s.newMemberIDs(1)...)
+		count = 2
 	}
+	added := s.newMemberIDs(count)
 	notStarted := isUnusual(s.rng, "not started")
 	switch kind {
 	case addLearner:

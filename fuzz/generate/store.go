@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/castaway-kv/castaway/fuzz"
-	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/kvgen"
 	"github.com/castaway-kv/castaway/raftsim"
@@ -60,10 +59,8 @@ func Store(p *Profile, rng Source) fuzz.Case {
 // action.Settle.
 func removeWorkloads(c *raftsim.Config) {
 	c.Clients = slices.DeleteFunc(c.Clients, func(x raftsim.Client) bool { return !x.Manual })
-	scope := c.Scope()
-	c.Schedule = lists.Filter(c.Schedule[:len(c.Schedule)-1], func(s action.Scheduled) bool {
-		return s.Validate(scope) == nil
-	})
+	c.Schedule = c.Schedule[:len(c.Schedule)-1]
+	removeInvalidActions(c)
 }
 
 // scheduleRequests adds clients to c, and schedules g's requests and a few watches for them. It returns the time of
