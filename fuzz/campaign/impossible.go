@@ -21,20 +21,8 @@ const (
 	invalidScenario = "A scenario that names an unknown client is rejected before it runs."
 )
 
-// impossible maps the names of the members of t that can't occur to the reason.
-func (t Topic) impossible() map[string]string {
-	reasons := map[string]string{}
-	switch t {
-	case Causes:
-		reasons[trace.CauseNoClient.Name()] = invalidScenario
-	case Messages:
-		for d := range numDeliveries {
-			reasons[d.String()] = d.whyImpossible()
-		}
-	default:
-	}
-	return reasons
-}
+// impossibleCauses maps the causes that can't occur to the reason.
+var impossibleCauses = map[trace.Cause]string{trace.CauseNoClient: invalidScenario}
 
 // whyImpossible returns the reason why d can't occur, or "" if it can.
 func (d delivery) whyImpossible() string {

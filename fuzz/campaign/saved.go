@@ -145,8 +145,9 @@ func (t *Total) Add(s *State) {
 	for _, key := range slices.Sorted(maps.Keys(s.Counts)) {
 		t.Counts.add(key, s.Counts[key])
 	}
-	for _, property := range slices.Sorted(maps.Keys(s.Violations)) {
-		t.Violations[property] += s.Violations[property]
+	//castaway:unordered each property has its own sum
+	for property, n := range s.Violations {
+		t.Violations[property] += n
 	}
 }
 

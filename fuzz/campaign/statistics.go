@@ -93,45 +93,48 @@ type Row struct {
 // Rows returns the counts of a topic, those of the most runs first. It includes what never occurred, except for
 // Refusals, of which there is no list.
 func (c Counts) Rows(t Topic) (rows []Row) {
-	labels, reasons := t.labels(), t.impossible()
-	for _, key := range slices.Sorted(maps.Keys(c)) {
-		if name, ok := strings.CutPrefix(key, t.key("")); ok && labels[name] == "" {
-			labels[name] = name
+	byName := t.known()
+	//castaway:unordered each key has its own row
+	for key, count := range c {
+		if name, ok := strings.CutPrefix(key, t.key("")); ok {
+			known := byName[name]
+			byName[name] = Row{cmp.Or(known.Label, name), count, known.WhyImpossible}
 		}
 	}
 
-	for _, name := range slices.Sorted(maps.Keys(labels)) {
-		rows = append(rows, Row{labels[name], c[t.key(name)], reasons[name]})
+	for _, name := range slices.Sorted(maps.Keys(byName)) {
+		rows = append(rows, byName[name])
 	}
 	slices.SortStableFunc(rows, func(a, b Row) int { return cmp.Compare(b.Runs, a.Runs) })
 	return rows
 }
 
-// labels maps the name of each known member of t to its label.
-func (t Topic) labels() map[string]string {
-	labels := map[string]string{}
+// known returns a row without a count for each known member of t, by its name.
+func (t Topic) known() map[string]Row {
+	rows := map[string]Row{}
 	switch t {
 	case Actions:
 		for _, a := range action.Types() {
-			labels[actionName(a)] = formatTypeName(actionName(a))
+			name := actionName(a)
+			rows[name] = Row{Label: strings.ToLower(english.SplitName(name))} // FlipBit becomes "flip bit"
 		}
 	case Events:
 		for _, k := range trace.Kinds() {
-			labels[k.String()] = k.String()
+			rows[k.String()] = Row{Label: k.String()}
 		}
-		delete(labels, trace.PropertyViolated.String()) // its absence is no gap
+		delete(rows, trace.PropertyViolated.String()) // its absence is no gap
 	case Causes:
 		// The first cause is trace.NoCause.
 		for _, cause := range trace.Causes()[1:] {
-			labels[cause.Name()] = cause.Describe("the member")
+			rows[cause.Name()] = Row{Label: cause.Describe("the member"), WhyImpossible: impossibleCauses[cause]}
 		}
 	case Messages:
 		for d := range numDeliveries {
-			labels[d.String()] = d.String()
+			rows[d.String()] = Row{Label: d.String(), WhyImpossible: d.whyImpossible()}
 		}
 	case Refusals:
 	}
-	return labels
+	return rows
 }
 
 // delivery numbers the combinations of a message's kind, its term relative to the receiver's, and the receiver's role.
@@ -166,9 +169,6 @@ func (d delivery) String() string {
 }
 
 func actionName(a action.Action) string { return reflect.TypeOf(a).Name() }
-
-// formatTypeName turns a name such as FlipBit into "flip bit".
-func formatTypeName(name string) string { return strings.ToLower(english.SplitName(name)) }
 
 // counter records the events of one run and their coverage, and passes them on to another observer, if there is one.
 // Frequent events only increment an element of an array.
@@ -229,12 +229,13 @@ func (c *counter) addTo(total Counts, schedule []action.Scheduled, end unit.Time
 			c.notSkipped[actionName(s.Action)]++
 		}
 	}
-	for _, name := range slices.Sorted(maps.Keys(c.notSkipped)) {
-		c.done[name] = max(c.done[name], c.notSkipped[name])
+	//castaway:unordered each action has its own count
+	for name, n := range c.notSkipped {
+		c.done[name] = max(c.done[name], n)
 	}
-
-	for _, name := range slices.Sorted(maps.Keys(c.done)) {
-		total.add(Actions.key(name), Count{1, c.done[name]})
+	//castaway:unordered each action has its own count, for which there is always room
+	for name, n := range c.done {
+		total.add(Actions.key(name), Count{1, n})
 	}
 	for _, text := range slices.Sorted(maps.Keys(c.refusals)) {
 		total.add(Refusals.key(text), Count{1, c.refusals[text]})
