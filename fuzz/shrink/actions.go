@@ -30,10 +30,15 @@ func (s *Shrinker) simplifyActions() {
 // simplifyAction replaces action i with the simplest variant with which the case still fails.
 func (s *Shrinker) simplifyAction(i int) {
 	for _, simpler := range s.simplifications(s.Best.Config.Schedule[i].Action) {
-		if s.trySameSeed(func(c *fuzz.Case) { c.Config.Schedule[i].Action = simpler }) {
+		if s.tryAction(i, simpler) {
 			return
 		}
 	}
+}
+
+// tryAction replaces action i with a, if the case then still fails with the same seed. It reports whether it did.
+func (s *Shrinker) tryAction(i int, a action.Action) bool {
+	return s.trySameSeed(func(c *fuzz.Case) { c.Config.Schedule[i].Action = a })
 }
 
 // shortenSettle tries to shorten the deadline for recovery after the faults (action.Settle). This speeds up shrinking
@@ -132,7 +137,9 @@ func simplerMessageFaults(original action.MessageFault) (list []action.Action) {
 		list = append(list, action.MessageFault{Fault: action.Duplicate, Message: original.Message})
 	}
 	for _, by := range rounderDurations(original.By) {
-		list = append(list, action.MessageFault{Fault: original.Fault, Message: original.Message, By: by})
+		rounded := original
+		rounded.By = by
+		list = append(list, rounded)
 	}
 	return list
 }
@@ -165,16 +172,18 @@ func rounderNumbers(a action.Action) (list []action.Action) {
 		}
 	case action.FillDisk:
 		if a.Bytes > 0 {
-			list = append(list, action.FillDisk{Member: a.Member})
+			a.Bytes = 0
+			list = append(list, a)
 		}
 	case action.FlipBit:
 		if a.FromEnd > 0 {
-			// An offset of -1 lets the simulator choose the position.
-			list = append(list, action.FlipBit{Member: a.Member, Part: a.Part, FromEnd: -1})
+			a.FromEnd = -1 // lets the simulator choose the position
+			list = append(list, a)
 		}
 	case action.UnreadableSector:
 		if a.FromEnd > 0 {
-			list = append(list, action.UnreadableSector{Member: a.Member, Part: a.Part, FromEnd: -1})
+			a.FromEnd = -1
+			list = append(list, a)
 		}
 	case action.ClockJump:
 		for _, by := range rounderDurations(max(a.By, -a.By)) {
@@ -185,7 +194,8 @@ func rounderNumbers(a action.Action) (list []action.Action) {
 		}
 	case action.PauseClient:
 		for _, t := range rounderDurations(a.For) {
-			list = append(list, action.PauseClient{Client: a.Client, For: t})
+			a.For = t
+			list = append(list, a)
 		}
 	}
 	return list
@@ -242,17 +252,17 @@ func (s *Shrinker) useLeaderTargets() {
 				}
 				return x
 			})
-			s.tryCosmetic(func(c *fuzz.Case) { c.Config.Schedule[i].Action = named })
+			s.tryCosmetic(i, named)
 		}
 	}
 }
 
-// tryCosmetic applies editFn, a readability edit, to the smallest failing case so far. It keeps the result only if the
-// run's outcome is identical apart from the trace hash.
-func (s *Shrinker) tryCosmetic(editFn func(*fuzz.Case)) {
+// tryCosmetic replaces action i with a, which is easier to read, if the run's outcome stays identical apart from the
+// trace hash.
+func (s *Shrinker) tryCosmetic(i int, a action.Action) {
 	kept := s.Best
 	before := s.Outcome
-	if !s.trySameSeed(editFn) {
+	if !s.tryAction(i, a) {
 		return
 	}
 

@@ -27,13 +27,16 @@ func (s *Shrinker) removeClients() {
 // simplifyClients resets the settings of clients to their defaults, and replaces their workloads
 // by simpler ones.
 func (s *Shrinker) simplifyClients() {
-	changes := simplerSettings
-	if !s.hasCustomCode {
-		changes = slices.Concat(simplerSettings, simplerWorkloads)
-	}
-	for i := range s.Best.Config.Clients {
-		for _, simple := range changes {
-			s.tryIfShorter(func(c *fuzz.Case) { simple(&c.Config.Clients[i]) })
+	for i, client := range s.Best.Config.Clients {
+		for _, simplify := range simplerSettings {
+			s.tryIfShorter(func(c *fuzz.Case) { simplify(&c.Config.Clients[i]) })
+		}
+
+		if client.Workload == nil || s.hasCustomCode {
+			continue
+		}
+		for _, simpler := range simplerWorkloads(client.Workload) {
+			s.tryIfShorter(func(c *fuzz.Case) { c.Config.Clients[i].Workload = simpler })
 		}
 	}
 }
@@ -63,28 +66,17 @@ var simplerSettings = []func(*raftsim.Client){
 	},
 }
 
-// simplerWorkloads lists candidate simplifications of a client's workload: default settings, a counter, or a single
-// register.
-var simplerWorkloads = []func(*raftsim.Client){
-	func(x *raftsim.Client) {
-		if defaults := defaultWorkload(x.Workload); defaults != nil {
-			x.Workload = defaults
-		}
-	},
-	func(x *raftsim.Client) {
-		if x.Workload != nil {
-			x.Workload = &workload.CASCounter{Key: "n"}
-		}
-	},
-	func(x *raftsim.Client) {
-		if x.Workload != nil {
-			x.Workload = &workload.Register{Prefix: "k", Keys: 1, Writes: unit.Always / 2}
-		}
-	},
+// simplerWorkloads returns candidates to replace w: the same with default settings, a counter, and a single register.
+func simplerWorkloads(w raftsim.Workload) []raftsim.Workload {
+	return []raftsim.Workload{
+		defaultWorkload(w),
+		&workload.CASCounter{Key: "n"},
+		&workload.Register{Prefix: "k", Keys: 1, Writes: unit.Always / 2},
+	}
 }
 
 // defaultWorkload returns a workload with the same type and keys as w, but with the scenario format's default
-// settings. It returns nil for unsupported types.
+// settings. It returns w for unsupported types.
 func defaultWorkload(w raftsim.Workload) raftsim.Workload {
 	words := ""
 	switch w := w.(type) {
@@ -104,12 +96,12 @@ func defaultWorkload(w raftsim.Workload) raftsim.Workload {
 	case *workload.Register:
 		words = "register " + kv.Quote(w.Prefix)
 	default:
-		return nil
+		return w
 	}
 
 	c, err := fuzz.Parse("castaway 1\nclient x " + words + "\nrun 1s\n")
 	if err != nil {
-		return nil
+		return w
 	}
 	return c.Config.Clients[0].Workload
 }
@@ -136,7 +128,8 @@ func (s *Shrinker) shortenClientNames() {
 func renameClient(c *fuzz.Case, oldName, newName string) {
 	for i := range c.Config.Schedule {
 		if pause, ok := c.Config.Schedule[i].Action.(action.PauseClient); ok && pause.Client == oldName {
-			c.Config.Schedule[i].Action = action.PauseClient{Client: newName, For: pause.For}
+			pause.Client = newName
+			c.Config.Schedule[i].Action = pause
 		}
 	}
 }
@@ -282,7 +275,7 @@ func (s *Shrinker) unwrapTransactions() {
 		a, _ := x.Action.(action.Invoke)
 		if txn, ok := a.Request.(kv.TxnRequest); ok && len(txn.Success) == 1 && s.holdsForAllRequests() {
 			a.Request = txn.Success[0]
-			s.trySameSeed(func(c *fuzz.Case) { c.Config.Schedule[i].Action = a })
+			s.tryAction(i, a)
 		}
 	}
 }
