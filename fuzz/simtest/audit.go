@@ -51,11 +51,9 @@ func (r *runner) newAuditor(seed uint64, p *probe) *auditor {
 	}
 }
 
-// scriptCheck returns what a script shows to be wrong with the state machine, and the evidence; or "".
-type scriptCheck func(script []step) (finding, detail string)
-
-// audit returns what is wrong with the state machine, given the requests of w, and the evidence; or "".
-func (a *auditor) audit(w *raftsim.World, rng mix.Source, checkClock scriptCheck) (finding, detail string) {
+// audit returns a finding about the state machine, given the requests of w, or "". A finding is a line that says what
+// is wrong, followed by the evidence. checkClock returns one for a script, or "".
+func (a *auditor) audit(w *raftsim.World, rng mix.Source, checkClock func([]step) string) (finding string) {
 	requests, unanswered := requestScript(w)
 	results := a.run(append(slices.Clip(requests), step{statement: save}), false).results
 	checkpoints := min(max(checkpointBytes/(1+len(results[len(results)-1])), minCheckpoints), maxCheckpoints)
@@ -66,47 +64,47 @@ func (a *auditor) audit(w *raftsim.World, rng mix.Source, checkClock scriptCheck
 	}
 	for round := range rounds {
 		script := addCheckpoints(requests, unanswered, checkpoints, rng)
-		if finding, detail := a.checkAlone(script); finding != "" {
-			return finding, detail
+		if finding := a.checkAlone(script); finding != "" {
+			return finding
 		}
 		if round == 0 { // before the other treatments, which would be blamed for a tick of the real clock
-			if finding, detail := checkClock(script); finding != "" {
-				return finding, detail
+			if finding := checkClock(script); finding != "" {
+				return finding
 			}
 		}
-		if finding, detail := a.try(treatments, script); finding != "" {
-			return finding, detail
+		if finding := a.try(treatments, script); finding != "" {
+			return finding
 		}
 	}
-	return "", ""
+	return ""
 }
 
 // try explains the first difference that a treatment in list causes in script, or returns "".
-func (a *auditor) try(list []*treatment, script []step) (finding, detail string) {
+func (a *auditor) try(list []*treatment, script []step) (finding string) {
 	for i, suspect := range list {
 		if d := a.compare(suspect.edit(script)); d != nil {
 			return a.explain(d, suspect, list[:i])
 		}
 	}
-	return "", ""
+	return ""
 }
 
 // checkAlone looks for what is wrong without a second instance: a panic of Save, or a result that changes later.
-func (a *auditor) checkAlone(script []step) (finding, detail string) {
+func (a *auditor) checkAlone(script []step) (finding string) {
 	x := a.run(script, false)
 	script = script[:len(x.results)]
 	if x.failure != "" && script[len(script)-1].statement == save {
-		return "Save panics", "A new instance gets these calls:\n" + formatScript(script, "") + "\n" + x.failure
+		return "Save panics\nA new instance gets these calls:\n" + formatScript(script, "") + "\n" + x.failure
 	}
 
 	for i, s := range script {
 		if x.results[i] != x.returned[i] {
 			before, after := statediff.Excerpts(x.results[i], x.returned[i])
-			return "a returned string changes", fmt.Sprintf("%v returned %s, which later calls turned into %s.\n"+
+			return fmt.Sprintf("a returned string changes\n%v returned %s, which later calls turned into %s.\n"+
 				"Usual cause: unsafe.String of a buffer that is reused.", s, before, after)
 		}
 	}
-	return "", ""
+	return ""
 }
 
 // run executes script on a new instance.
@@ -175,7 +173,7 @@ func (a *auditor) shorten(d *difference) *difference {
 
 // explain describes d, which suspect has caused, unless an earlier treatment explains it too. Those may have
 // passed by chance, so they are repeated with the steps that matter.
-func (a *auditor) explain(d *difference, suspect *treatment, earlier []*treatment) (finding, detail string) {
+func (a *auditor) explain(d *difference, suspect *treatment, earlier []*treatment) (finding string) {
 	d = a.shorten(d)
 	common := slices.DeleteFunc(slices.Clone(d.script), func(s step) bool { return s.isExtra })
 	for i := range earlier {
@@ -195,7 +193,7 @@ func (a *auditor) explain(d *difference, suspect *treatment, earlier []*treatmen
 			finding += ": it matters when " + method + " is called"
 		}
 	}
-	return finding, d.String() + a.formatFields(d) + "\nUsual causes: " + suspect.advice + "."
+	return finding + "\n" + d.String() + a.formatFields(d) + "\nUsual causes: " + suspect.advice + "."
 }
 
 // nondeterministicMethod returns the method to blame if two executions of script differ in the last step: the read of
@@ -273,9 +271,11 @@ func formatScript(script []step, commonLabel string) string {
 	return indent(strings.Join(lines, "\n"))
 }
 
-// formatPaths returns a line with the first few paths, or "" if there is none.
+// formatPaths returns a line with the first few distinct paths in sorted order, or "" if there is none.
 func formatPaths(label string, paths []string) string {
 	const maxPaths = 6
+	slices.Sort(paths)
+	paths = slices.Compact(paths)
 	if len(paths) == 0 {
 		return ""
 	}

@@ -246,8 +246,8 @@ func auditQueue(t *testing.T, variant string) (finding, detail string) {
 			t.Fatal(err)
 		}
 		a := r.newAuditor(seed, p)
-		checkClock := func(script []step) (string, string) { return a.auditClock(t, script) }
-		finding, detail = a.audit(w, mix.NewSource(seed), checkClock)
+		checkClock := func(script []step) string { return a.auditClock(t, script) }
+		finding, detail, _ = strings.Cut(a.audit(w, mix.NewSource(seed), checkClock), "\n")
 	}
 	return finding, detail
 }
@@ -290,7 +290,8 @@ func TestLongWaits(t *testing.T) {
 	}{"deadline": {1, clockFindingIn("Apply")}, "": {300, ""}} {
 		r := runner{config: queueConfig(variant)}
 		script := append(slices.Repeat([]step{{statement: save}}, test.checkpoints), step{apply, "ann 1", false})
-		if got, _ := r.newAuditor(0, &probe{calls: map[string]int{}}).auditClock(t, script); got != test.want {
+		finding := r.newAuditor(0, &probe{calls: map[string]int{}}).auditClock(t, script)
+		if got, _, _ := strings.Cut(finding, "\n"); got != test.want {
 			t.Errorf("%q: got %q, want %q", variant, got, test.want)
 		}
 	}
@@ -308,9 +309,9 @@ func (n *tally) Restore(string) (machine.StateMachine, error) { return new(tally
 func TestNoHintWithoutFields(t *testing.T) {
 	r := runner{config: func(uint64) raftsim.Config { return raftsim.Config{Machine: new(tally)} }}
 	a := r.newAuditor(0, &probe{calls: map[string]int{}})
-	finding, detail := a.try(treatments, []step{{statement: apply}, {statement: save}})
-	if finding == "" || strings.Contains(detail, "differ in") {
-		t.Error(finding, detail)
+	finding := a.try(treatments, []step{{statement: apply}, {statement: save}})
+	if finding == "" || strings.Contains(finding, "differ in") {
+		t.Error(finding)
 	}
 }
 

@@ -16,7 +16,7 @@ import (
 // crosses the boundary of a bubble, which happens in correct machines with a pool or a shared worker. So bubbles exist
 // only in a child process, which runs the user's test up to the same call of Run.
 
-var clockChild = gotest.NewChild[clockTask, clockResult]("CASTAWAY_SIMTEST")
+var clockChild = gotest.NewChild[clockTask, string]("CASTAWAY_SIMTEST")
 
 // clockTimeout ends a child whose clock stands still, because a goroutine waits for something outside the bubble.
 const clockTimeout = time.Minute
@@ -29,14 +29,12 @@ type clockTask struct {
 	Steps [][2][]byte
 }
 
-type clockResult struct{ Finding, Detail string }
-
 var crashLine = regexp.MustCompile(`(?m)^(fatal error|panic): .+`)
 
 // auditClockInChild returns the result of auditClock in a child process. If there is none, it sets r.clockGap.
-func (r *runner) auditClockInChild(t *testing.T, seed uint64, script []step) (finding, detail string) {
+func (r *runner) auditClockInChild(t *testing.T, seed uint64, script []step) (finding string) {
 	if r.clockGap.Load() != nil {
-		return "", ""
+		return ""
 	}
 
 	task := clockTask{Call: r.call, Seed: seed}
@@ -47,7 +45,7 @@ func (r *runner) auditClockInChild(t *testing.T, seed uint64, script []step) (fi
 	child := gotest.Reexec(r.testName, clockTimeout, gotest.SeedFlag(seed), fmt.Sprint("-test.short=", testing.Short()))
 	exit, err := clockChild.Run(t.Context(), child, task)
 	if len(exit.Records) > 0 {
-		return exit.Records[0].Finding, exit.Records[0].Detail
+		return exit.Records[0]
 	}
 
 	gap := "did not reach this call of Run"
@@ -62,7 +60,7 @@ func (r *runner) auditClockInChild(t *testing.T, seed uint64, script []step) (fi
 	}
 	r.suite.AwaitTurn(seed) // the lower seeds still check the clock
 	r.clockGap.CompareAndSwap(nil, &gap)
-	return "", ""
+	return ""
 }
 
 // serveClockTask is the child's side of auditClockInChild. It skips the rest of the user's test.
@@ -72,15 +70,15 @@ func (r *runner) serveClockTask(t *testing.T, task *clockTask) {
 		script = append(script, step{statement: statement(s[0]), argument: string(s[1])})
 	}
 
-	respond := func(finding, detail string) {
-		clockChild.Write(clockResult{finding, detail})
+	respond := func(finding string) {
+		clockChild.Write(finding)
 		t.SkipNow()
 	}
 
 	p := &probe{calls: map[string]int{}}
 	defer func() {
 		if p.exit != "" {
-			respond("with a simulated clock, the state machine ends its goroutine", p.exit)
+			respond("with a simulated clock, the state machine ends its goroutine\n" + p.exit)
 		}
 	}()
 	respond(r.newAuditor(task.Seed, p).auditClock(t, script))
@@ -88,7 +86,7 @@ func (r *runner) serveClockTask(t *testing.T, task *clockTask) {
 
 // auditClock tries clockTreatments and lateRestore. Each instance's clock starts in the year 2000, and advances
 // only in a wait.
-func (a *auditor) auditClock(t *testing.T, script []step) (finding, detail string) {
+func (a *auditor) auditClock(t *testing.T, script []step) (finding string) {
 	bubbled := *a
 	bubbled.enclose = func(execute func()) {
 		isFinished := false
@@ -118,16 +116,16 @@ func (a *auditor) auditClock(t *testing.T, script []step) (finding, detail strin
 			isFinished = true
 		})
 	}
-	if finding, detail := bubbled.try(clockTreatments, script); finding != "" {
-		return finding, detail
+	if finding := bubbled.try(clockTreatments, script); finding != "" {
+		return finding
 	}
 
 	d := bubbled.compare(lateRestore.edit(script))
 	if d == nil {
-		return "", ""
+		return ""
 	}
-	if finding, detail := bubbled.try(treatments, script); finding != "" {
-		return finding, detail
+	if finding := bubbled.try(treatments, script); finding != "" {
+		return finding
 	}
 	return bubbled.explain(d, lateRestore, treatments)
 }

@@ -8,6 +8,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/castaway-kv/castaway/fuzz"
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/internal/seedtest/gotest"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
@@ -125,11 +126,7 @@ func (c *Cluster) Restart(members ...int) {
 // every member.
 func (c *Cluster) Partition(members ...int) {
 	c.t.Helper()
-	var side []action.Target
-	for _, member := range members {
-		side = append(side, target(member))
-	}
-	c.Do(action.Partition{A: side})
+	c.Do(action.Partition{A: lists.Map(members, target)})
 }
 
 // Heal ends all partitions.

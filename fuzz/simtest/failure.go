@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/castaway-kv/castaway/fuzz"
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/internal/seedtest/gotest"
 	"github.com/castaway-kv/castaway/internal/syntax"
 	"github.com/castaway-kv/castaway/linearize"
@@ -81,7 +82,7 @@ func replay(c *fuzz.Case, recorder *runpage.Recorder) (w *raftsim.World, lastEve
 			}
 		}
 	})
-	return w, lastEvents[max(0, len(lastEvents)-maxEvents):]
+	return w, lists.Last(lastEvents, maxEvents)
 }
 
 // replayScenario runs text as castaway run does. It returns nil unless that reproduces w, which the user's own code can

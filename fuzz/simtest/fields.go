@@ -3,7 +3,6 @@ package simtest
 import (
 	"fmt"
 	"reflect"
-	"slices"
 	"time"
 )
 
@@ -13,7 +12,7 @@ const rootPath = "m"
 // fieldComparison compares two state machines in memory, including unexported fields. It adds hints to a report, and
 // sets auditor.isShared. What it finds is no mistake in itself: a cache may differ, and immutable data may be shared.
 type fieldComparison struct {
-	// different and shared are paths such as "m.jobs[…].owner".
+	// different and shared are paths such as "m.jobs[…].owner", in any order and with repetitions.
 	different, shared []string
 	visited           map[[2]uintptr]bool
 }
@@ -21,10 +20,6 @@ type fieldComparison struct {
 func compareFields(a, b any) *fieldComparison {
 	c := &fieldComparison{visited: map[[2]uintptr]bool{}}
 	c.compare(rootPath, reflect.ValueOf(a), reflect.ValueOf(b))
-	slices.Sort(c.different)
-	slices.Sort(c.shared)
-	c.different = slices.Compact(c.different)
-	c.shared = slices.Compact(c.shared)
 	return c
 }
 

@@ -143,9 +143,9 @@ func (r *runner) checkSeed(t *testing.T, seed uint64, p *probe) error {
 
 	memberFailure := p.lastFailure
 	if w.Config().Machine != nil && len(w.Excuses()) == 0 {
-		checkClock := func(script []step) (string, string) { return r.auditClockInChild(t, seed, script) }
-		if finding, detail := r.newAuditor(seed, p).audit(w, mix.NewSource(seed), checkClock); finding != "" {
-			return errors.New(finding + "\n" + detail)
+		checkClock := func(script []step) string { return r.auditClockInChild(t, seed, script) }
+		if finding := r.newAuditor(seed, p).audit(w, mix.NewSource(seed), checkClock); finding != "" {
+			return errors.New(finding)
 		}
 	}
 	return r.testCluster(t, seed, w, memberFailure)
