@@ -145,10 +145,7 @@ func (o *Outcome) simulate(w *raftsim.World, end unit.Time, options Options, per
 		observer.Attach(w)
 	}
 
-	for steps := 1; !w.HasFinishedSettling(); steps++ {
-		if !w.HasStepBy(end) {
-			break
-		}
+	for steps := 1; !w.HasFinishedSettling() && w.HasStepBy(end); steps++ {
 		if options.Stop != nil && steps%stopPollInterval == 0 && options.Stop() {
 			return ErrStopped
 		}
@@ -229,18 +226,17 @@ func (o *Outcome) setResult(checks check.List) {
 // violation without an excuse.
 func gatherFacts(w *raftsim.World) check.Facts {
 	invariants := check.Invariants(w)
-	withInvariants := func(v check.Verdict) check.Facts {
-		for _, x := range invariants {
-			v.Add(w, x.Property, x.ViolatedAt)
-		}
-		return check.Gather(w, v)
-	}
-
 	isViolated := func(x check.InvariantResult) bool { return x.Result == linearize.Violated }
-	if len(w.Excuses()) == 0 && (w.Violation() != nil || slices.ContainsFunc(invariants, isViolated)) {
-		return withInvariants(check.Verdict{Result: linearize.Violation})
+	hasViolation := w.Violation() != nil || slices.ContainsFunc(invariants, isViolated)
+
+	v := check.Verdict{Result: linearize.Violation}
+	if !hasViolation || len(w.Excuses()) > 0 {
+		v = checkHistory(w)
 	}
-	return withInvariants(checkHistory(w))
+	for _, x := range invariants {
+		v.Add(w, x.Property, x.ViolatedAt)
+	}
+	return check.Gather(w, v)
 }
 
 // checkCastaway runs the checks of Castaway's own code that c selects, and returns the first that fails, or nil.

@@ -7,6 +7,7 @@ import (
 	"reflect"
 	"slices"
 
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/internal/property"
 	"github.com/castaway-kv/castaway/kv"
@@ -116,7 +117,7 @@ func (a *auditor) begin(r kv.Request) {
 	a.request = r
 	a.state = mix.Hash(a.seed)
 	encoding := kv.AppendRequest(nil, r)
-	a.state.Bytes(encoding[:min(len(encoding), 256)])
+	a.state.Bytes(lists.First(encoding, 256))
 }
 
 // restart begins a replay, whose choices don't depend on those of the others.

@@ -182,7 +182,11 @@ func (x *watchReplay) write(r kv.Request, pause int) {
 
 func (m *member) hub() *watch.Hub { return m.machine.Watches() }
 
+func (m *member) stream(c *client) *watch.Stream { return m.hub().Stream(c.stream) }
+
 func (m *member) revision() kv.Revision { return m.machine.Store().Revision() }
+
+func (m *member) compacted() kv.Revision { return m.machine.Store().Compacted() }
 
 func (m *member) checkInvariants() { m.noError("the watch hub", watch.CheckInvariants(m.hub())) }
 
@@ -204,7 +208,7 @@ func (m *member) meterAs(isWork bool, call func()) {
 func (m *member) act() {
 	i := m.choose(len(m.clients))
 	c := m.clients[i]
-	s := m.hub().Stream(c.stream)
+	s := m.stream(c)
 	// The width of a case's range is its weight.
 	switch n := m.choose(64); {
 	case n < 12 && len(c.weights) < m.maxActive:
@@ -257,10 +261,7 @@ func (m *member) catchUp() {
 func (m *member) clone() *member {
 	twin := *m
 	twin.machine = m.machine.Clone()
-	twin.clients = nil
-	for _, c := range m.clients {
-		twin.clients = append(twin.clients, c.clone())
-	}
+	twin.clients = lists.Map(m.clients, (*client).clone)
 	return &twin
 }
 
@@ -306,12 +307,12 @@ func (m *member) send(c *client, r watch.Response) {
 func (m *member) grant(c *client, n int) {
 	c.credit += n
 	c.acknowledge(n)
-	m.hub().Stream(c.stream).Grant(n)
+	m.stream(c).Grant(n)
 }
 
 // drain reads all that c's stream has, which must be everything that is due.
 func (m *member) drain(c *client) (responses []watch.Response) {
-	s := m.hub().Stream(c.stream)
+	s := m.stream(c)
 	for r, ok := s.Next(); ok; r, ok = s.Next() {
 		m.receive(c, r)
 		responses = append(responses, r)
@@ -358,8 +359,8 @@ func (m *member) finish() {
 	m.checkInvariants()
 
 	for _, c := range m.clients {
-		m.hub().Stream(c.stream).Close()
-		m.equal("that a closed stream is gone", m.hub().Stream(c.stream) == nil, true)
+		m.stream(c).Close()
+		m.equal("that a closed stream is gone", m.stream(c) == nil, true)
 	}
 	m.clients = nil
 	m.settle(false)

@@ -105,9 +105,8 @@ func (m *member) create(c *client) {
 	}
 
 	now := m.revision()
-	compacted := m.machine.Store().Compacted()
 	// A start of 0 means the next revision. The others lie around the current, the compacted or a random one.
-	r.Start = m.pick(0, 0, now-1, now-1, compacted-1, kv.Revision(m.choose(int(now))))
+	r.Start = m.pick(0, 0, now-1, now-1, m.compacted()-1, kv.Revision(m.choose(int(now))))
 	if r.Start != 0 {
 		r.Start += kv.Revision(m.choose(4))
 	}
@@ -130,7 +129,7 @@ func (m *member) create(c *client) {
 	}
 
 	c.controls = append(c.controls, m.expectCreation(c, r))
-	m.hub().Stream(c.stream).Create(r)
+	m.stream(c).Create(r)
 }
 
 // expectCreation returns the response that r must get.
@@ -198,7 +197,7 @@ func (m *member) cancel(c *client, id watch.ID) {
 		response := watch.Response{ID: id, Revision: m.revision(), Canceled: true}
 		c.controls = append(c.controls, control{response: response})
 	}
-	m.hub().Stream(c.stream).Cancel(id)
+	m.stream(c).Cancel(id)
 }
 
 // receive checks the next response of c's stream.
@@ -228,7 +227,7 @@ func (m *member) receive(c *client, r watch.Response) {
 		m.failf("the response %v is for a watcher that does not exist or was canceled", r)
 	case r.CompactRevision != 0:
 		w := &c.watchers[i]
-		isOvertaken := w.next < r.CompactRevision && r.CompactRevision <= m.machine.Store().Compacted()
+		isOvertaken := w.next < r.CompactRevision && r.CompactRevision <= m.compacted()
 		if !r.Canceled || !isOvertaken || !m.mayLag(w) {
 			m.failf("a watcher at revision %d gets %v", w.next, r)
 		}
@@ -326,7 +325,7 @@ func (m *member) isSameEvent(got, want kv.Event) bool {
 		return false
 	}
 	if got.Prev == nil {
-		return want.Prev == nil || got.KV.ModRevision <= m.machine.Store().Compacted()
+		return want.Prev == nil || got.KV.ModRevision <= m.compacted()
 	}
 	return want.Prev != nil && *got.Prev == *want.Prev
 }
@@ -364,7 +363,7 @@ func (m *member) eventsFor(w *watcher, last kv.Revision) (events []dueEvent) {
 			if !w.PrevKV || (isPut && e.KV.CreateRevision == revision) {
 				e.Prev = nil
 			}
-			isOptional := revision <= m.machine.Store().Compacted() &&
+			isOptional := revision <= m.compacted() &&
 				slices.ContainsFunc(m.events[revision][i+1:], func(x kv.Event) bool { return x.KV.Key == e.KV.Key })
 			events = append(events, dueEvent{e, isOptional})
 		}
@@ -400,7 +399,7 @@ func (m *member) checkProgressIsSent(c *client) {
 		want = append(want, watch.NoID)
 	}
 
-	s := m.hub().Stream(c.stream)
+	s := m.stream(c)
 	s.Tick() // it skips the watchers that have had events
 	m.drain(c)
 	for _, request := range []func(){s.Tick, s.RequestProgress} {

@@ -207,7 +207,7 @@ func (m *monitor) checkArrival(in replica.Input, replies *responses) []replica.R
 		replies.expectResult(x.Ticket)
 	case c.wasLearner:
 		replies.expectError(x.Ticket, kv.ErrNotSupportedForLearner)
-	case c.leader == 0 && m.config.Raft.Options.Forward:
+	case c.leader == 0 && m.options.Forward:
 		// The request waits for a leader, at most for etcd's request timeout.
 		limit := 5*time.Second + 2*m.timeout
 		silent := x.Timeout > 0 && x.Timeout < limit

@@ -30,11 +30,10 @@ func isOlder(a, b raft.Position) bool {
 // reason.
 func (m *monitor) checkElection() {
 	e := &m.election
-	options := &m.config.Raft.Options
 	b, a := &m.before, &m.after
 	reset := !e.started || (b.Role == raft.Leader && a.Role != raft.Leader) // whether the timer must restart
 	// A restarted member may have supported a leader's lease just before it stopped.
-	if !e.started && options.LeaseRead && a.Incarnation > 1 {
+	if !e.started && m.options.LeaseRead && a.Incarnation > 1 {
 		e.leaseUntil = m.now + m.timeout
 	}
 	e.started = true
@@ -46,7 +45,7 @@ func (m *monitor) checkElection() {
 	if isFromLeader(m.message) && m.message.MessageTerm() == term {
 		reset = true
 		e.stickyUntil = m.now + m.timeout
-		if options.LeaseRead {
+		if m.options.LeaseRead {
 			e.leaseUntil = e.stickyUntil
 		}
 		m.expect(messages, "stays a %v, but the leader of its term makes it a %v", a.Role, raft.Follower)
@@ -74,7 +73,7 @@ func (m *monitor) checkElection() {
 		e.attempts++
 	}
 	if won || transfer || (expired && m.mayCampaign()) {
-		m.checkCampaign(term, won || transfer || !options.PreVote, transfer)
+		m.checkCampaign(term, won || transfer || !m.options.PreVote, transfer)
 	} else {
 		m.checkNoCampaign(term, reset)
 	}
@@ -104,7 +103,7 @@ func (m *monitor) isSticky() bool {
 	e := &m.election
 	b := &m.before
 	hasRecentLeader := b.Leader != 0 && m.now < e.stickyUntil
-	return m.config.Raft.Options.Stickiness && (b.Role == raft.Leader || m.now < e.leaseUntil || hasRecentLeader)
+	return m.options.Stickiness && (b.Role == raft.Leader || m.now < e.leaseUntil || hasRecentLeader)
 }
 
 // checkVote checks the reply to a request for a vote or pre-vote, and reports whether the member has voted.

@@ -53,7 +53,7 @@ func (m *monitor) checkLeader() {
 			firstIndex: last + 1, nextReview: m.now + m.timeout, reviewed: [2]raft.Index{last, last},
 			proposals: map[raft.RequestID]bool{}, forwarders: map[raft.ID]raft.Incarnation{},
 		}
-		m.expectAction(messages, "begin its term with a no-op entry", a.Last.Term == a.Term, m.config.Raft.Options.NoOp)
+		m.expectAction(messages, "begin its term with a no-op entry", a.Last.Term == a.Term, m.options.NoOp)
 	}
 
 	accepted := m.recordReply()
@@ -119,7 +119,7 @@ func (m *monitor) checkStepDown(review bool) {
 	b, a := &m.before, &m.after
 	// A removed leader stays until both its removal and an entry of its own term are committed.
 	removed := !a.Members.IsVoter(a.ID) && a.MembersAt <= a.Commit && a.Commit >= m.lead.firstIndex
-	isolated := review && m.config.Raft.Options.CheckQuorum && !m.hasQuorum(m.isResponsive)
+	isolated := review && m.options.CheckQuorum && !m.hasQuorum(m.isResponsive)
 	m.expectAction(timers, "step down now", a.Role != raft.Leader, a.Term > b.Term || removed || isolated)
 }
 

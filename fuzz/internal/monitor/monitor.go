@@ -24,6 +24,8 @@ const (
 type monitor struct {
 	*raft.Node
 	config replica.Config
+	// options is short for config.Raft.Options.
+	options raft.Options
 	// timeout is the shortest election timeout, on which most timers depend.
 	timeout time.Duration
 
@@ -53,7 +55,10 @@ type monitor struct {
 
 // New returns a monitor for a member that starts with node. It is a replica.MonitorFunc.
 func New(config replica.Config, node *raft.Node) replica.Monitor {
-	m := &monitor{Node: node, config: config, timeout: config.Raft.MinElectionTimeout, after: node.State()}
+	m := &monitor{
+		Node: node, config: config, options: config.Raft.Options, timeout: config.Raft.MinElectionTimeout,
+		after: node.State(),
+	}
 	s := &m.after
 	m.disk = disk{written: raft.TermVote{Term: s.Term, Vote: s.Vote}, lost: s.Lost, last: s.Last, index: s.Durable}
 	m.clients.wasLearner = m.isLearner()
@@ -76,9 +81,7 @@ func (m *monitor) Step(now time.Duration, in raft.Input) *raft.Output {
 
 	m.out = m.Node.Step(now, in)
 	m.after = m.State()
-	if m.violation == nil {
-		m.violation = m.out.Violation
-	}
+	m.violation = m.out.Violation
 	if m.before.Role == raft.Leader && isFromLeader(m.message) && m.message.MessageTerm() == m.before.Term {
 		m.violation = &raft.Violation{}
 		m.reported = true // two leaders in one term, which ElectionSafety reports

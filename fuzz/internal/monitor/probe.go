@@ -19,6 +19,9 @@ func (m *monitor) choose(n int) int {
 	return int(m.rng.Sum() % uint64(n))
 }
 
+// pick returns one of the options, as choose does.
+func (m *monitor) pick[T any](options ...T) T { return options[m.choose(len(options))] }
+
 // probe sometimes runs one of the checks on a clone.
 func (m *monitor) probe() {
 	interval := probeInterval
@@ -77,7 +80,7 @@ func (m *monitor) damagedInput() raft.Input {
 	receive := func(x raft.Message) raft.Input { return raft.Receive{From: m.from, Message: x} }
 	// No message can come from member 0, or from the recipient itself.
 	if m.choose(4) == 0 {
-		return raft.Receive{From: []raft.ID{0, a.ID}[m.choose(2)], Message: m.message}
+		return raft.Receive{From: m.pick(0, a.ID), Message: m.message}
 	}
 
 	accepted := a.Role == raft.Leader && m.out.Ignored == raft.NotIgnored && m.lead.follower(m.from) != nil
@@ -152,7 +155,7 @@ func (m *monitor) invalidConfiguration() string {
 	case 3:
 		c.Promoting = other
 	case 4:
-		c.Demoting = [][]raft.ID{voter, other}[m.choose(2)]
+		c.Demoting = m.pick(voter, other)
 	case 5:
 		c.Promoting = nil
 		c.Removing = voter
@@ -177,7 +180,7 @@ func (m *monitor) damagedChunk(x raft.InstallSnapshot) raft.Message {
 	case 2:
 		x.Offset = s.Size - x.Length + 1
 	case 3:
-		s.Last.Index = []raft.Index{0, 1 << 63}[m.choose(2)]
+		s.Last.Index = m.pick[raft.Index](0, 1<<63)
 	case 4:
 		s.Last.Term = x.Term + 1
 	default:
@@ -202,11 +205,11 @@ func (m *monitor) probeCheckpoint() {
 		m.fail(durability, "would restart from a checkpoint as %v with %v", s, s.Members)
 	}
 
-	invalid := []raft.Record{
+	invalid := m.pick[raft.Record](
 		&raft.Append{Entries: []raft.Entry{m.invalidEntry(a.Last, a.Term)}},
 		raft.TermVote{Term: a.Term - 1}, // in term 0, this is beyond the highest term
 		raft.Truncate{Last: raft.Position{Term: a.Last.Term + 1, Index: a.Last.Index}},
-	}[m.choose(3)]
+	)
 	if _, err := raft.Restore(m.config.Raft, base, []raft.Record{invalid}, a.Incarnation+1); err == nil {
 		m.fail(durability, "would restart with the record %+v", invalid)
 	}

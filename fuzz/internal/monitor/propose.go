@@ -90,7 +90,7 @@ func (m *monitor) checkForwarding(request raft.RequestID) bool {
 	switch {
 	case m.before.Leader == 0:
 		m.expectRefusal(request, raft.NoLeader)
-	case !m.config.Raft.Options.Forward:
+	case !m.options.Forward:
 		m.expectRefusal(request, raft.NotLeader)
 	default:
 		return true

@@ -211,9 +211,8 @@ func (m *monitor) isConfirmed(r *queuedRead) bool {
 // holdsLease reports whether a quorum has acknowledged messages that are younger than an election timeout, even by the
 // fastest clock (thesis §6.4.1).
 func (m *monitor) holdsLease() bool {
-	c := &m.config.Raft
 	// ClockDrift is in millionths. Adding 1 rounds towards a shorter lease.
-	length := m.timeout - (m.timeout/1_000_000+1)*time.Duration(c.ClockDrift)
-	return c.Options.LeaseRead && !m.lead.leaseEnded &&
+	length := m.timeout - (m.timeout/1_000_000+1)*time.Duration(m.config.Raft.ClockDrift)
+	return m.options.LeaseRead && !m.lead.leaseEnded &&
 		m.hasQuorum(func(f *follower) bool { return f.sent > 0 && m.now < f.sent+length })
 }

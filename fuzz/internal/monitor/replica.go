@@ -161,7 +161,7 @@ func (m *monitor) checkCorruptionCheck(r *replica.Replica, e *replica.Effects) {
 		case a.Leader != 0 && a.Leader != a.ID && !raised:
 			queries = 1
 			g.hash = hashAt(r, r.Store().Revision())
-			g.hashDeadline = m.now + replica.HashTimeout(interval, m.config.Raft.MinElectionTimeout)
+			g.hashDeadline = m.now + replica.HashTimeout(interval, m.timeout)
 		default:
 			g.hashRead = raft.RequestID{}
 		}

@@ -94,7 +94,7 @@ func (m *monitor) recordReply() bool {
 // hasRoom reports whether flow control allows another pipelined message to f.
 func (m *monitor) hasRoom(f *follower) bool {
 	c := &m.config.Raft
-	mayPipeline := !c.Options.StopAndWait || len(f.inflight) == 0
+	mayPipeline := !m.options.StopAndWait || len(f.inflight) == 0
 	return mayPipeline && len(f.inflight) < c.MaxInflight && f.inflightBytes < c.MaxInflightBytes
 }
 
@@ -144,7 +144,7 @@ func (m *monitor) checkReplication(s *raft.FollowerState, replied *follower, bea
 	case *raft.AppendEntriesReply:
 		m.checkAppendReply(x, f, &m.before.Followers[i], s)
 	case *raft.InstallSnapshotReply:
-		if x.Match > 0 && s.Next >= a.First && !m.config.Raft.Options.StopAndWait {
+		if x.Match > 0 && s.Next >= a.First && !m.options.StopAndWait {
 			m.expect(messages, "has a follower in the mode %q after its snapshot, not %q", s.State, replicating)
 		}
 	}
@@ -236,7 +236,7 @@ func (m *monitor) checkSentAppend(f *follower, s *raft.FollowerState, x *raft.Ap
 	}
 
 	// An empty heartbeat later in the step allows another probe.
-	f.waiting = s.State == probing && (!beat || !c.Options.EmptyHeartbeat)
+	f.waiting = s.State == probing && (!beat || !m.options.EmptyHeartbeat)
 }
 
 // checkAppendReply checks that a success resumes pipelining, and that a current rejection leads to a probe of an
@@ -254,7 +254,7 @@ func (m *monitor) checkAppendReply(x *raft.AppendEntriesReply, f *follower, b, a
 
 	switch {
 	case a.Next < m.after.First: // the follower needs a snapshot
-	case x.Success && m.config.Raft.Options.StopAndWait: // it never pipelines
+	case x.Success && m.options.StopAndWait: // it never pipelines
 	case x.Success:
 		m.expect(messages, "has a follower whose log matches in the mode %q, not %q", a.State, replicating)
 	case late:
@@ -275,9 +275,9 @@ func (m *monitor) checkAppendReply(x *raft.AppendEntriesReply, f *follower, b, a
 // nextProbe returns the index to send after rejection x, or false if that depends on a compacted entry.
 func (m *monitor) nextProbe(x *raft.AppendEntriesReply, b *raft.FollowerState) (raft.Index, bool) {
 	switch {
-	case !m.config.Raft.Options.FastBacktrack && b.State == replicating:
+	case !m.options.FastBacktrack && b.State == replicating:
 		return b.Match + 1, true
-	case !m.config.Raft.Options.FastBacktrack:
+	case !m.options.FastBacktrack:
 		return x.Prev, true
 	case x.Conflict.Term == 0:
 		// The follower's log is too short, and Conflict.Index is its next free index.
