@@ -27,8 +27,8 @@ var eventFilters = map[string]func(*trace.Event) bool{
 	"printed":   isPrinted,
 }
 
-// eventFilterNames lists the values of --only in the order of the help text.
-var eventFilterNames = []string{"elections", "responses", "applied", "printed"}
+// eventFilterNames lists the values of --only for the help text.
+const eventFilterNames = "elections, responses, applied, printed"
 
 // endsOperation reports whether e ends a client request, with a response, a refusal or an unknown outcome.
 func endsOperation(e *trace.Event) bool {
@@ -61,7 +61,7 @@ Runs that differ count as a failure.`,
 		RunE: func(cmd *cobra.Command, args []string) error { return runDiff(cmd, [2]string(args), filterName) },
 	}
 	cmd.Flags().StringVar(&filterName, "only", "",
-		"compare only this kind of `events`: "+strings.Join(eventFilterNames, ", "))
+		"compare only this kind of `events`: "+eventFilterNames)
 	return cmd
 }
 
@@ -69,8 +69,7 @@ Runs that differ count as a failure.`,
 func runDiff(cmd *cobra.Command, args [2]string, filterName string) error {
 	filter, ok := eventFilters[filterName]
 	if filterName != "" && !ok {
-		return fmt.Errorf("--only: unknown kind of events %q: use one of %s",
-			filterName, strings.Join(eventFilterNames, ", "))
+		return fmt.Errorf("--only: unknown kind of events %q: use one of %s", filterName, eventFilterNames)
 	}
 
 	var sources [2]cli.Source
@@ -127,12 +126,12 @@ func runDiff(cmd *cobra.Command, args [2]string, filterName string) error {
 // around the first character that differs.
 func formatEvents(d compare.Difference) [2]string {
 	left, right := d.Left.String(), d.Right.String()
-	short := [2]string{terminal.Shorten(left), terminal.Shorten(right)}
-	if short[0] != short[1] {
-		return short
+	short := terminal.Shorten(left)
+	if other := terminal.Shorten(right); other != short {
+		return [2]string{short, other}
 	}
 	if left == right {
-		return [2]string{short[0], short[1] + ", but with different contents (see castaway run --json)"}
+		return [2]string{short, short + ", but with different contents (see castaway run --json)"}
 	}
 
 	const context = 20
@@ -141,10 +140,8 @@ func formatEvents(d compare.Difference) [2]string {
 		first++
 	}
 	excerpt := func(text string) string {
-		return strings.ToValidUTF8(text[max(0, first-context):min(len(text), first+context)], "")
+		around := text[max(0, first-context):min(len(text), first+context)]
+		return fmt.Sprintf("%s\nwhich has: …%s…", short, strings.ToValidUTF8(around, ""))
 	}
-	return [2]string{
-		fmt.Sprintf("%s\nwhich has: …%s…", short[0], excerpt(left)),
-		fmt.Sprintf("%s\nwhich has: …%s…", short[1], excerpt(right)),
-	}
+	return [2]string{excerpt(left), excerpt(right)}
 }

@@ -95,11 +95,8 @@ func (e *experimentFlags) runExperiment(cmd *cobra.Command, source cli.Source, p
 	if err != nil {
 		return err
 	}
-	var all []*series
 	period := experiment.PeriodOf(source.Scenario)
-	for _, v := range variants {
-		all = append(all, &series{Variant: v, period: period})
-	}
+	all := lists.Map(variants, func(v cli.Variant) *series { return &series{Variant: v, period: period} })
 
 	cli.CollectRarely()
 	wasGraceful := cli.SetGracefulShutdown(true)

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
-	"strings"
 
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/play"
@@ -159,9 +158,9 @@ func (r *results) conclude(out *terminal.Printer, interruption error) error {
 
 // formatSeeds says which runs there were, such as "2 variants, seeds 1 to 20".
 func (r *results) formatSeeds() string {
-	var parts []string
+	variants := ""
 	if len(r.all) > 1 {
-		parts = append(parts, english.Count(len(r.all), "variant"))
+		variants = english.Count(len(r.all), "variant") + ", "
 	}
 
 	runs := r.all[0].runs
@@ -170,13 +169,11 @@ func (r *results) formatSeeds() string {
 	hasGaps := last-first >= uint64(len(runs)) // as with --shard
 	switch {
 	case first == last:
-		parts = append(parts, fmt.Sprint("seed ", first))
+		return variants + fmt.Sprint("seed ", first)
 	case hasGaps:
-		parts = append(parts, fmt.Sprintf("%d of the seeds %d to %d", len(runs), first, last))
-	default:
-		parts = append(parts, fmt.Sprintf("seeds %d to %d", first, last))
+		return variants + fmt.Sprintf("%d of the seeds %d to %d", len(runs), first, last)
 	}
-	return strings.Join(parts, ", ")
+	return variants + fmt.Sprintf("seeds %d to %d", first, last)
 }
 
 // worstRunSteps returns the commands that show the worst run of the first measure, if there is one.

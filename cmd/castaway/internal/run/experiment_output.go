@@ -11,6 +11,7 @@ import (
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/terminal"
 	"github.com/castaway-kv/castaway/fuzz/experiment"
 	"github.com/castaway-kv/castaway/internal/english"
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/internal/syntax"
 )
 
@@ -77,21 +78,25 @@ func (r *results) selectMeasures() (shown, equal, others []experiment.Measure) {
 
 // variantsDiffer reports whether the statistics of m differ between the variants.
 func (r *results) variantsDiffer(m experiment.Measure) bool {
-	first := formatStatistics(r.all[0], m)
-	return slices.ContainsFunc(r.all, func(v *series) bool { return !slices.Equal(formatStatistics(v, m), first) })
+	first := formatStatistics("", r.all[0], m)
+	return slices.ContainsFunc(r.all, func(v *series) bool { return !slices.Equal(formatStatistics("", v, m), first) })
 }
 
-var statisticsHeader = []string{"median", "p99", "max", "worst seed", "unfinished"}
+func statisticsHeader(title string) []string {
+	return []string{title, "median", "p99", "max", "worst seed", "unfinished"}
+}
 
-// formatStatistics returns the cells of statisticsHeader for one measure of a variant.
-func formatStatistics(v *series, m experiment.Measure) []string {
+// formatStatistics returns a row below statisticsHeader for one measure of a variant.
+func formatStatistics(label string, v *series, m experiment.Measure) []string {
 	s := experiment.Summarize(v.runs, m)
 	worstSeed := "-"
 	if s.Measured > 0 {
 		worstSeed = strconv.FormatUint(s.WorstSeed, 10)
 	}
 
-	cells := []string{m.Format(s.Median), m.Format(s.P99), m.Format(s.Max), worstSeed, strconv.Itoa(s.Unfinished)}
+	cells := []string{
+		label, m.Format(s.Median), m.Format(s.P99), m.Format(s.Max), worstSeed, strconv.Itoa(s.Unfinished),
+	}
 	if s.Measured < len(v.runs) {
 		cells = append(cells, fmt.Sprintf("(of %s)", english.Count(s.Measured, "run")))
 	}
@@ -113,20 +118,17 @@ func (r *results) printMeasures(out *terminal.Printer) {
 	var rows [][]string
 	for _, m := range shown {
 		if len(r.all) == 1 {
-			rows = append(rows, slices.Concat([]string{m.String()}, formatStatistics(r.all[0], m)))
+			rows = append(rows, formatStatistics(m.String(), r.all[0], m))
 			continue
 		}
 
-		var variants [][]string
-		for _, v := range r.all {
-			variants = append(variants, slices.Concat([]string{v.Name}, formatStatistics(v, m)))
-		}
+		variants := lists.Map(r.all, func(v *series) []string { return formatStatistics(v.Name, v, m) })
 		out.Break()
-		out.Numbers(slices.Concat([]string{m.String()}, statisticsHeader), variants)
+		out.Numbers(statisticsHeader(m.String()), variants)
 	}
 	if len(rows) > 0 {
 		out.Break()
-		out.Numbers(slices.Concat([]string{r.all[0].Name}, statisticsHeader), rows)
+		out.Numbers(statisticsHeader(r.all[0].Name), rows)
 	}
 
 	out.Break()

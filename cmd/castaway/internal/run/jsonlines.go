@@ -47,8 +47,8 @@ type scenarioLine struct {
 	Clients []string `json:"clients"`
 }
 
-// begin implements printer by writing a scenarioLine for s.
-func (j *jsonPrinter) begin(s *scenario.Scenario) {
+// writeScenario writes a scenarioLine for s.
+func (j *jsonPrinter) writeScenario(s *scenario.Scenario) {
 	c := s.Config()
 	line := scenarioLine{Type: "scenario", Text: s.String(), Seed: strconv.FormatUint(c.Seed, 10), Members: c.Members}
 	for _, client := range c.Clients {

@@ -75,8 +75,10 @@ type narrativeLine struct {
 // noOperation is the op of a line that does not report the outcome of an operation.
 const noOperation = -1
 
-// narrative collects the lines of a run, and selects those to print.
+// narrative is the printer that collects the lines of a run, and selects those to print. It waits for the end of the
+// run, because only then is it known which requests matter.
 type narrative struct {
+	out   *terminal.Printer
 	lines []narrativeLine
 	// captions holds the scenario's captions that are not due yet.
 	captions []scenario.Caption
@@ -94,10 +96,10 @@ type narrative struct {
 // clients.
 const maxHandWritten = 100
 
-func newNarrative(s *scenario.Scenario) *narrative {
+func newNarrative(out *terminal.Printer, s *scenario.Scenario) *narrative {
 	config := s.Config()
 	n := &narrative{
-		captions: s.Captions(), hasWorkload: map[string]bool{}, campaigns: map[raft.ID]int{},
+		out: out, captions: s.Captions(), hasWorkload: map[string]bool{}, campaigns: map[raft.ID]int{},
 		electionTimeout: config.Timing.Election.Max,
 	}
 	for _, c := range config.Clients {
@@ -116,14 +118,14 @@ func newNarrative(s *scenario.Scenario) *narrative {
 	return n
 }
 
-// add adds the line of an event, if it has one.
-func (n *narrative) add(e *trace.Event) {
+// event implements printer by adding the line of an event, if it has one.
+func (n *narrative) event(e *trace.Event) {
 	line := narrativeLine{at: e.Time, op: noOperation}
 	if endsOperation(e) {
 		line.op = e.Op
 	}
 
-	// The outcome of a generated request is usually folded, so print builds its text later, from the record. The text
+	// The outcome of a generated request is usually folded, so end builds its text later, from the record. The text
 	// for a hand-written request is built now, because it includes hints that only the event has.
 	if line.op == noOperation || n.isHandWritten(e) {
 		sentence, ok := sentenceOf(e)
@@ -273,12 +275,12 @@ func (n *narrative) followCampaign(e *trace.Event, next *narrativeLine) {
 	}
 }
 
-// print prints the narrative of a finished run.
-func (n *narrative) print(out *terminal.Printer, r *scenario.Result) {
+// end implements printer by printing the narrative, and then the checks.
+func (n *narrative) end(o *outcome) error {
 	n.addCaptions(math.MaxInt64)
 
 	// The operations that explain the result must not be folded.
-	remarks := r.Highlights()
+	remarks := o.Highlights()
 	for i := range n.lines {
 		if line := &n.lines[i]; remarks[line.op] != "" {
 			line.topic = milestone
@@ -290,19 +292,21 @@ func (n *narrative) print(out *terminal.Printer, r *scenario.Result) {
 	formatTime := timeFormat(lines)
 	for _, line := range lines {
 		if line.topic == summary {
-			out.Item(terminal.Span{Text: strings.Repeat(" ", len(formatTime(0)))}, line.text)
+			n.out.Item(terminal.Span{Text: strings.Repeat(" ", len(formatTime(0)))}, line.text)
 			continue
 		}
 
-		if line.text.Text == "" { // add has postponed the text of a generated request
-			line.text.Text = describeOutcome(r.World.Record().Op(line.op))
+		if line.text.Text == "" { // event has postponed the text of a generated request
+			line.text.Text = describeOutcome(o.World.Record().Op(line.op))
 		}
 		line.text.Text = terminal.Shorten(line.text.Text)
 		if remark := remarks[line.op]; remark != "" {
 			line.text.Text += " (" + remark + ")"
 		}
-		out.Item(terminal.Span{Text: formatTime(line.at), Style: terminal.Routine}, line.text)
+		n.out.Item(terminal.Span{Text: formatTime(line.at), Style: terminal.Routine}, line.text)
 	}
+
+	return printChecks(n.out, o, abridgeChecks(o.Checks().Notable()))
 }
 
 // outcomeKinds has the kind of the event that ends an operation, by the operation's outcome.
@@ -345,13 +349,17 @@ func timeFormat(lines []narrativeLine) func(unit.Time) string {
 	}
 }
 
+// summaryLine returns a line that stands for the hidden lines that text counts.
+func summaryLine(text string) narrativeLine {
+	return narrativeLine{text: terminal.Span{Text: "… " + text, Style: terminal.Routine}, topic: summary}
+}
+
 // fold returns the lines to print, in which each stretch of hidden lines is replaced by one that counts them.
 func fold(lines []narrativeLine) (folded []narrativeLine) {
 	hidden := map[topic]int{}
 	endStretch := func() {
 		if text := formatHidden(hidden); text != "" {
-			span := terminal.Span{Text: "… " + text, Style: terminal.Routine}
-			folded = append(folded, narrativeLine{text: span, topic: summary})
+			folded = append(folded, summaryLine(text))
 		}
 		clear(hidden)
 	}
@@ -387,8 +395,7 @@ func abridge(lines []narrativeLine) []narrativeLine {
 	skipped := 0
 	endStretch := func() {
 		if skipped > 0 {
-			text := "… " + english.Count(skipped, "more line") + " (-v prints everything)"
-			kept = append(kept, narrativeLine{text: terminal.Span{Text: text, Style: terminal.Routine}, topic: summary})
+			kept = append(kept, summaryLine(english.Count(skipped, "more line")+" (-v prints everything)"))
 		}
 		skipped = 0
 	}

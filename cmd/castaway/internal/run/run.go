@@ -22,7 +22,6 @@ import (
 
 // printer writes the output of castaway run, as text or JSON.
 type printer interface {
-	begin(*scenario.Scenario)
 	event(*trace.Event)
 	// end prints the run's checks, and flushes the output. It returns the first write error as a cli.Failure.
 	end(*outcome) error
@@ -159,11 +158,13 @@ func (r *singleRun) execute(cmd *cobra.Command, s *scenario.Scenario) error {
 	var p printer
 	switch {
 	case r.asJSON:
-		p = newJSONPrinter(cli.Buffered(cmd.OutOrStdout()))
+		j := newJSONPrinter(cli.Buffered(cmd.OutOrStdout()))
+		j.writeScenario(s)
+		p = j
 	case r.isVerbose:
-		p = &verbosePrinter{out: out}
+		p = &verbosePrinter{out: out, captions: s.Captions()}
 	default:
-		p = &narrativePrinter{out: out}
+		p = newNarrative(out, s)
 	}
 
 	// If the simulation panics, the buffer may still hold the lines of -v that lead up to the panic.
@@ -211,7 +212,6 @@ func (r *singleRun) simulate(s *scenario.Scenario, p printer, observers []func(*
 		observers = append(observers, r.replay.Observe)
 	}
 
-	p.begin(s)
 	result, err := fuzz.RunScenario(s, scenario.Options{Observe: p.event, AfterStep: func(w *raftsim.World) {
 		for _, observe := range observers {
 			observe(w)

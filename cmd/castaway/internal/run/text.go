@@ -14,25 +14,6 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// narrativePrinter prints the narrative of a run, and then its checks. It waits for the end of the run,
-// because only then is it known which requests matter.
-type narrativePrinter struct {
-	out       *terminal.Printer
-	narrative *narrative
-}
-
-// begin implements printer.
-func (p *narrativePrinter) begin(s *scenario.Scenario) { p.narrative = newNarrative(s) }
-
-// event implements printer.
-func (p *narrativePrinter) event(e *trace.Event) { p.narrative.add(e) }
-
-// end implements printer.
-func (p *narrativePrinter) end(o *outcome) error {
-	p.narrative.print(p.out, o.Result)
-	return printChecks(p.out, o, abridgeChecks(o.Checks().Notable()))
-}
-
 // abridgeChecks keeps the first few checks of each kind and result, and counts the others.
 func abridgeChecks(checks check.List) (kept check.List) {
 	const maxSimilar = 20
@@ -64,9 +45,6 @@ type verbosePrinter struct {
 	// captions holds the scenario's captions that are not due yet.
 	captions []scenario.Caption
 }
-
-// begin implements printer.
-func (p *verbosePrinter) begin(s *scenario.Scenario) { p.captions = s.Captions() }
 
 // event implements printer.
 func (p *verbosePrinter) event(e *trace.Event) {
