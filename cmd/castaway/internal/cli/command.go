@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/castaway-kv/castaway/internal/english"
 	"github.com/castaway-kv/castaway/internal/spell"
 	"github.com/castaway-kv/castaway/internal/text/escape"
 )
@@ -78,10 +79,9 @@ func ArgCount(minArgs, maxArgs int) cobra.PositionalArgs {
 			return nil
 		case cmd.HasSubCommands():
 			return unknownName(cmd, "command", args[0])
-		case n == 1:
-			return fmt.Errorf("expected %q, found 1 argument: see %s --help", usage(cmd), cmd.CommandPath())
 		default:
-			return fmt.Errorf("expected %q, found %d arguments: see %s --help", usage(cmd), n, cmd.CommandPath())
+			return fmt.Errorf("expected %q, found %s: see %s --help",
+				usage(cmd), english.Count(n, "argument"), cmd.CommandPath())
 		}
 	}
 }

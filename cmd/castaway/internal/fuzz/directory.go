@@ -257,19 +257,18 @@ func (d *campaignDir) saveCorpus(c *campaign.Campaign) error {
 	return nil
 }
 
-// otherShards returns the states of the fuzzing shards that are saved in d but absent from list. For example, an
-// earlier process with a different --jobs leaves such shards behind.
-func (d *campaignDir) otherShards(list []*campaign.Campaign) (others []*campaign.State) {
+// addOtherShards adds the fuzzing shards that are saved in d but absent from list to total. For example, an earlier
+// process with a different --jobs leaves such shards behind.
+func (d *campaignDir) addOtherShards(total *campaign.Total, list []*campaign.Campaign) {
 	for _, name := range cli.Glob(d.path, "shard-*.json") {
 		saved, err := readState(name)
 		switch {
 		case err != nil:
 			d.warn("%v: it is not included in the sum", err)
 		case !slices.ContainsFunc(list, saved.Matches):
-			others = append(others, saved)
+			total.Add(saved)
 		}
 	}
-	return others
 }
 
 // saveFinding writes the fuzz case x as a commented scenario to found/LABEL-DIGEST.scenario, and returns that path

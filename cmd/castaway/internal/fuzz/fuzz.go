@@ -18,6 +18,7 @@ import (
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/terminal"
 	"github.com/castaway-kv/castaway/fuzz/campaign"
 	"github.com/castaway-kv/castaway/fuzz/generate"
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/internal/seedtest"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/bugs"
@@ -82,12 +83,12 @@ Output: report json quiet verbose
 
 Tuning: shrink-runs cross-check save-every`),
 		Args: cli.ArgCount(0, 0),
-		RunE: func(cmd *cobra.Command, _ []string) error { return runFuzz(cmd, &flags) },
+		RunE: flags.run,
 	}
 
 	f := cmd.Flags()
 	f.StringVar(&flags.profile, "profile", "everything",
-		"`name` of the set of faults and clients to use: "+strings.Join(profileNames(), ", "))
+		"`name` of the set of faults and clients to use: "+profileNames)
 	f.StringVar(&flags.bug, "bug", "",
 		"inject this `bug` and stop when it is found: a name from castaway bugs, or a "+
 			"changed rule such as 'rule quorum votes >= 2'")
@@ -113,28 +114,23 @@ Tuning: shrink-runs cross-check save-every`),
 	return cmd
 }
 
-// profileNames returns the names of the fuzzing profiles, the predefined sets of fault types and workloads.
-func profileNames() (names []string) {
-	for _, p := range generate.Profiles {
-		names = append(names, p.Name)
-	}
-	return names
-}
+// profileNames lists the names of the fuzzing profiles, the predefined sets of fault types and workloads.
+var profileNames = strings.Join(lists.Map(generate.Profiles, func(p generate.Profile) string { return p.Name }), ", ")
 
-// runFuzz implements castaway fuzz: it runs one campaign shard per --jobs in parallel, and prints a summary.
-func runFuzz(cmd *cobra.Command, flags *fuzzFlags) error {
+// run implements castaway fuzz: it runs one campaign shard per --jobs in parallel, and prints a summary.
+func (f *fuzzFlags) run(cmd *cobra.Command, _ []string) error {
 	cli.CollectRarely()
 	seedFlag := "first-seed"
 	if cmd.Flags().Changed("seed") {
 		seedFlag = "seed"
 	}
-	plan, err := flags.planFlags.FromFlags("--", seedFlag).OrEnvironment(os.Getenv).Parse(0, 0)
+	plan, err := f.planFlags.FromFlags("--", seedFlag).OrEnvironment(os.Getenv).Parse(0, 0)
 	if err != nil {
 		return err
 	}
-	flags.plan = plan
+	f.plan = plan
 
-	campaigns, dir, err := openCampaigns(cmd.ErrOrStderr(), flags)
+	campaigns, dir, err := openCampaigns(cmd.ErrOrStderr(), f)
 	if err != nil {
 		return err
 	}
@@ -160,8 +156,8 @@ func runFuzz(cmd *cobra.Command, flags *fuzzFlags) error {
 	}
 
 	s := &search{
-		flags: flags, dir: dir, out: terminal.ForResult(cmd, flags.json), stderr: cmd.ErrOrStderr(),
-		progress: cli.NewProgress(cmd.ErrOrStderr(), flags.quiet), started: time.Now(), spentBefore: spent,
+		flags: f, dir: dir, out: terminal.ForResult(cmd, f.json), stderr: cmd.ErrOrStderr(),
+		progress: cli.NewProgress(cmd.ErrOrStderr(), f.quiet), started: time.Now(), spentBefore: spent,
 	}
 	s.interrupted = func() bool { return cmd.Context().Err() != nil }
 	err = s.run(ctx, cancel, campaigns)
@@ -182,8 +178,7 @@ func runFuzz(cmd *cobra.Command, flags *fuzzFlags) error {
 // validate returns an error that names the first invalid flag.
 func (f *fuzzFlags) validate() error {
 	if _, ok := generate.FindProfile(f.profile); !ok {
-		return fmt.Errorf("--profile: there is no profile %q: use one of %s",
-			f.profile, strings.Join(profileNames(), ", "))
+		return fmt.Errorf("--profile: there is no profile %q: use one of %s", f.profile, profileNames)
 	}
 	if f.bug != "" {
 		_, err := findBug(f.bug)
@@ -244,16 +239,12 @@ func openCampaigns(stderr io.Writer, flags *fuzzFlags) ([]*campaign.Campaign, *c
 
 // finish writes the report, and prints the summary and the result; see search.conclude. stdout gets the JSON of --json.
 func (s *search) finish(ctx context.Context, campaigns []*campaign.Campaign, stdout io.Writer, signal error) error {
-	var states []*campaign.State
+	var total campaign.Total
 	for _, c := range campaigns {
-		states = append(states, new(c.Save()))
+		total.Add(new(c.Save()))
 	}
 	if s.dir != nil {
-		states = append(states, s.dir.otherShards(campaigns)...)
-	}
-	var total campaign.Total
-	for _, saved := range states {
-		total.Add(saved)
+		s.dir.addOtherShards(&total, campaigns)
 	}
 	hasMissedBug := s.flags.bug != "" && s.found == 0 && signal == nil
 	if total.HasRealViolation() || hasMissedBug {

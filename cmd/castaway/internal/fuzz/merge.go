@@ -70,20 +70,20 @@ func runMerge(cmd *cobra.Command, dirs []string, outDir string, asJSON bool) err
 		return cli.Failure(err)
 	}
 
+	var status error
 	text := formatFindings(total)
 	switch {
 	case total.HasRealViolation():
+		status = cli.ErrCheckFailed
 		if outDir == "" {
 			args := slices.Concat([]string{"fuzz", "merge"}, dirs, []string{"--out", "merged"})
 			next = append(next, terminal.Castaway("To collect the findings, with a report", args...))
 		}
-		return out.Conclude(cli.ErrCheckFailed, text, next...)
 	case len(total.Incomplete) > 0:
+		status = cli.ErrUndecided
 		text = "the search is incomplete: run the missing shards and merge again"
-		return out.Conclude(cli.ErrUndecided, text, next...)
-	default:
-		return out.Conclude(nil, text, next...)
 	}
+	return out.Conclude(status, text, next...)
 }
 
 // merge returns the combined statistics of all campaign shards saved in dirs. If destDir is not "", it also copies

@@ -111,10 +111,7 @@ func (r *campaignReport) render() string {
 // writeSummary writes the verdict and the totals.
 func (r *campaignReport) writeSummary(w *markup.Writer) {
 	t := r.total
-	failed := 0
-	for _, n := range t.Violations {
-		failed += n
-	}
+	failed := countFailed(t)
 
 	settings := map[string]bool{}
 	for _, s := range t.Shards {

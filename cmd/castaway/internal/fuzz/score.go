@@ -43,17 +43,7 @@ most often, along with the median number of runs, CPU seconds, and lines in the
 shrunk scenario.`,
 		Example: `  castaway fuzz score --bug quorum-miscounted --starts 3`,
 		Args:    cli.ArgCount(0, 0),
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			if s.bug != "" {
-				if _, err := findBug(s.bug); err != nil {
-					return fmt.Errorf("--bug: %w", err)
-				}
-			}
-			if s.starts < 1 || s.limit <= 0 || s.maxShrinkRuns < 0 {
-				return fmt.Errorf("--starts, --for, and --shrink-runs: expected positive numbers")
-			}
-			return s.printTable(cmd)
-		},
+		RunE:    s.run,
 	}
 
 	cmd.Flags().IntVar(&s.starts, "starts", 10, "`number` of searches for each bug")
@@ -75,8 +65,17 @@ type bugScore struct {
 	shrinkSeconds []float64
 }
 
-// printTable searches for each selected bug, and prints the results as a Markdown table with one row per bug.
-func (s *scoreCommand) printTable(cmd *cobra.Command) error {
+// run searches for each selected bug, and prints the results as a Markdown table with one row per bug.
+func (s *scoreCommand) run(cmd *cobra.Command, _ []string) error {
+	if s.bug != "" {
+		if _, err := findBug(s.bug); err != nil {
+			return fmt.Errorf("--bug: %w", err)
+		}
+	}
+	if s.starts < 1 || s.limit <= 0 || s.maxShrinkRuns < 0 {
+		return fmt.Errorf("--starts, --for, and --shrink-runs: expected positive numbers")
+	}
+
 	cli.CollectRarely()
 	out := cmd.OutOrStdout()
 	const header = "| bug | violates | found | runs | seconds | lines | seconds to shrink |\n" +

@@ -47,9 +47,7 @@ diagrams, NAME-shrunk.html. Given "-", it writes files only if you pass --save.`
 		Example: `  # Write small.scenario and small.html.
   castaway fuzz shrink commit-old-term --save small.scenario`,
 		Args: cli.ArgCount(1, 1),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			return runShrink(cmd, args[0], &flags)
-		},
+		RunE: flags.run,
 	}
 	f := cmd.Flags()
 	f.IntVar(&flags.maxRuns, "shrink-runs", 20_000, "stop after this `number` of runs")
@@ -59,24 +57,24 @@ diagrams, NAME-shrunk.html. Given "-", it writes files only if you pass --save.`
 	return cmd
 }
 
-// runShrink implements castaway fuzz shrink: it minimizes the failing scenario in file and prints the result.
-func runShrink(cmd *cobra.Command, file string, flags *shrinkFlags) error {
-	if flags.maxRuns < 1 {
-		return fmt.Errorf("--shrink-runs: expected a positive number of runs, found %d", flags.maxRuns)
+// run implements castaway fuzz shrink: it minimizes the failing scenario that args names and prints the result.
+func (f *shrinkFlags) run(cmd *cobra.Command, args []string) error {
+	if f.maxRuns < 1 {
+		return fmt.Errorf("--shrink-runs: expected a positive number of runs, found %d", f.maxRuns)
 	}
-	c, o, err := readFailingCase(file, cmd.InOrStdin())
+	c, o, err := readFailingCase(args[0], cmd.InOrStdin())
 	if err != nil {
 		return err
 	}
 
 	cli.SetGracefulShutdown(true)
-	name := flags.outputBase(file)
-	bar := cli.NewProgress(cmd.ErrOrStderr(), flags.quiet)
+	name := f.outputBase(args[0])
+	bar := cli.NewProgress(cmd.ErrOrStderr(), f.quiet)
 	s := shrink.New(&c, o)
 	s.RequireBug = c.Bug != "" && fuzz.PassesWithoutBug(&c)
 	s.Stop = func() bool {
 		bar.ShowStatus(fmt.Sprintf("%d lines after %d runs", s.Lines(), s.Runs))
-		return s.Runs >= flags.maxRuns || cmd.Context().Err() != nil
+		return s.Runs >= f.maxRuns || cmd.Context().Err() != nil
 	}
 
 	saved := time.Now()
@@ -171,42 +169,38 @@ func formatFinding(c *fuzz.Case) (text string, evidence []trace.Table) {
 	return text + "\n" + trace.FormatTables(evidence, "# "), evidence
 }
 
-// renderReport reruns the failing fuzz case c, and returns an HTML page with diagrams of the run and of the violation
-// described by o.
-func renderReport(c *fuzz.Case, o *fuzz.Outcome, title string) ([]byte, error) {
-	s, err := scenario.Parse(c.Annotated())
-	if err != nil {
-		return nil, err
-	}
-	recorder := runpage.New()
-	result, err := fuzz.RunScenario(s, scenario.Options{AfterStep: recorder.Observe})
-	if err != nil {
-		return nil, err
-	}
-
-	var file bytes.Buffer
-	about := runpage.Page{
-		Title:         title,
-		Engine:        cli.Version(),
-		Violation:     &runpage.Violation{Property: o.Property, Detail: o.Detail, Excuse: o.Excuse},
-		RerunCommands: []string{"castaway run " + syntax.ShellQuote(title+".scenario")},
-	}
-	if c.Clones {
-		about.RerunCommands = []string{"castaway run --clones " + syntax.ShellQuote(title+".scenario")}
-	}
-	err = recorder.HTML(&file, about, s, result)
-	return file.Bytes(), err
-}
-
-// saveReport renders the HTML report of the failing case c, and calls writeFile to save it as name+".html". It does
-// nothing if the run panicked.
+// saveReport reruns the failing case c, and calls writeFile to save name+".html", a page with diagrams of the run and
+// of the violation described by o. It does nothing if the run panicked.
 func saveReport(writeFile func(name string, data []byte) error, c *fuzz.Case, o *fuzz.Outcome, name string) error {
 	if o.Property == fuzz.NoPanic {
 		return nil
 	}
-	text, err := renderReport(c, o, filepath.Base(name))
+
+	s, err := scenario.Parse(c.Annotated())
 	if err != nil {
 		return err
 	}
-	return writeFile(name+".html", text)
+	recorder := runpage.New()
+	result, err := fuzz.RunScenario(s, scenario.Options{AfterStep: recorder.Observe})
+	if err != nil {
+		return err
+	}
+
+	title := filepath.Base(name)
+	rerun := "castaway run "
+	if c.Clones {
+		rerun += "--clones "
+	}
+	about := runpage.Page{
+		Title:         title,
+		Engine:        cli.Version(),
+		Violation:     &runpage.Violation{Property: o.Property, Detail: o.Detail, Excuse: o.Excuse},
+		RerunCommands: []string{rerun + syntax.ShellQuote(title+".scenario")},
+	}
+
+	var html bytes.Buffer
+	if err := recorder.HTML(&html, about, s, result); err != nil {
+		return err
+	}
+	return writeFile(name+".html", html.Bytes())
 }

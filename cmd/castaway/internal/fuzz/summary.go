@@ -20,35 +20,26 @@ import (
 
 // printChecks prints what the runs of a campaign have shown, and what they have not.
 func printChecks(out *terminal.Printer, t *campaign.Total) {
+	inRuns := func(n int, result linearize.PropertyResult, text string) {
+		if n > 0 {
+			out.Check(result, "in "+english.Count(n, "run")+", "+text)
+		}
+	}
+
 	out.Break()
-	passed := countDecided(t)
-	for _, n := range t.Violations {
-		passed -= n
-	}
-	if passed > 0 {
-		out.Check(linearize.Holds, fmt.Sprintf("in %s, %s, linearizability, and the other client guarantees",
-			english.Count(passed, "run"), check.SafetyProperties))
-	}
+	inRuns(countDecided(t)-countFailed(t), linearize.Holds,
+		check.SafetyProperties+", linearizability, and the other client guarantees")
 	if n := t.CrossChecks.Agreed; n > 0 {
 		out.Check(linearize.Holds, fmt.Sprintf("in a sample of %s, porcupine agrees with Castaway's checker",
 			english.Count(n, "run")))
 	}
 
 	settled, unchecked := t.Counts.Liveness()
-	if settled > 0 {
-		out.Check(linearize.Holds, fmt.Sprintf("in %s, liveness", english.Count(settled, "run")))
-	}
-	if unchecked > 0 {
-		out.Check(linearize.NotChecked, fmt.Sprintf("in %s, liveness was not checked, for example because "+
-			"the faults left no quorum", english.Count(unchecked, "run")))
-	}
-	if n := t.Undecided; n > 0 {
-		out.Check(linearize.NotChecked, fmt.Sprintf("in %s, linearizability is undecided", english.Count(n, "run")))
-	}
-	if n := t.Counts.Excused(); n > 0 {
-		out.Check(linearize.NotChecked, fmt.Sprintf(
-			"in %s, checking ended with a violation after a fault that no cluster survives", english.Count(n, "run")))
-	}
+	inRuns(settled, linearize.Holds, "liveness")
+	inRuns(unchecked, linearize.NotChecked, "liveness was not checked, for example because the faults left no quorum")
+	inRuns(t.Undecided, linearize.NotChecked, "linearizability is undecided")
+	inRuns(t.Counts.Excused(), linearize.NotChecked,
+		"checking ended with a violation after a fault that no cluster survives")
 	for _, reason := range t.Incomplete {
 		out.Check(linearize.NotChecked, reason)
 	}
@@ -61,6 +52,14 @@ func printChecks(out *terminal.Printer, t *campaign.Total) {
 			out.Check(linearize.Holds, text+", with the injected bug")
 		}
 	}
+}
+
+// countFailed returns the number of runs that have violated a property.
+func countFailed(t *campaign.Total) (failed int) {
+	for _, n := range t.Violations {
+		failed += n
+	}
+	return failed
 }
 
 // countDecided returns the number of runs that have a verdict: those that are neither undecided nor excused. A run is
