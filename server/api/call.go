@@ -52,7 +52,7 @@ type transportStream interface {
 // of them are streams, because it reads the request of a unary method before it calls any handler.
 func (s *Server) describe(forGateway bool) func(*grpc.ServiceDesc, string, *method) {
 	return func(d *grpc.ServiceDesc, name string, m *method) {
-		countStarted, countHandled := s.countersFor(m)
+		countStarted, countHandled := s.config.Metrics.ForMethod(m.kind(), d.ServiceName, name)
 		d.Streams = append(d.Streams, grpc.StreamDesc{
 			StreamName: name, ServerStreams: m.stream != nil, ClientStreams: m.is(manyRequests),
 			Handler: func(_ any, stream grpc.ServerStream) error {

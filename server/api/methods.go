@@ -8,7 +8,6 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/health"
-	healthpb "google.golang.org/grpc/health/grpc_health_v1"
 	"google.golang.org/grpc/status"
 
 	"github.com/castaway-kv/castaway/server/backend"
@@ -79,18 +78,17 @@ func (s *service) methods() (all []method) {
 		s.translated[pb.RangeRequest]("Range"), s.translated[pb.PutRequest]("Put"),
 		s.translated[pb.DeleteRangeRequest]("DeleteRange"), s.translated[pb.TxnRequest]("Txn"),
 		unary("Compact", s.Compact), method{name: "RangeStream", stream: s.rangeStream})
-	add("etcdserverpb.Watch", anybody, bidiStream[pb.WatchRequest, pb.WatchResponse]("Watch", s.Watch).with(watches))
+	add("etcdserverpb.Watch", anybody, bidiStream("Watch", s.Watch).with(watches))
 	add("etcdserverpb.Lease", anybody,
 		s.translated[pb.LeaseGrantRequest]("LeaseGrant"), s.translated[pb.LeaseRevokeRequest]("LeaseRevoke"),
 		s.translated[pb.LeaseTimeToLiveRequest]("LeaseTimeToLive"),
-		s.translated[pb.LeaseLeasesRequest]("LeaseLeases"),
-		bidiStream[pb.LeaseKeepAliveRequest, pb.LeaseKeepAliveResponse]("LeaseKeepAlive", s.LeaseKeepAlive))
+		s.translated[pb.LeaseLeasesRequest]("LeaseLeases"), bidiStream("LeaseKeepAlive", s.LeaseKeepAlive))
 
 	add("etcdserverpb.Maintenance", anyUser, s.translated[pb.AlarmRequest]("Alarm"), unary("Status", s.Status))
 	add("etcdserverpb.Maintenance", rootOnly,
 		unary("Defragment", s.Defragment), unary("MoveLeader", s.MoveLeader), unary("Downgrade", s.Downgrade),
 		unary("Hash", s.Hash).with(clones), unary("HashKV", s.HashKV).with(clones),
-		serverStream[pb.SnapshotResponse]("Snapshot", s.Snapshot).with(clones))
+		serverStream("Snapshot", s.Snapshot).with(clones))
 
 	add("etcdserverpb.Cluster", anyUser, unary("MemberList", s.MemberList))
 	add("etcdserverpb.Cluster", rootOnly,
@@ -112,12 +110,11 @@ func (s *service) methods() (all []method) {
 		unary("Lock", co.Lock).with(blocking), unary("Unlock", co.Unlock))
 	add(coordination.ElectionService, anybody,
 		unary("Campaign", co.Campaign).with(blocking), unary("Proclaim", co.Proclaim), unary("Leader", co.Leader),
-		unary("Resign", co.Resign), method{name: "Observe", traits: endless | watches, stream: co.Observe})
+		unary("Resign", co.Resign), serverStream("Observe", co.Observe).with(endless|watches))
 
 	h := health.NewServer()
 	add("grpc.health.v1.Health", anybody,
-		unary("Check", h.Check), unary("List", h.List),
-		serverStream[healthpb.HealthCheckResponse]("Watch", h.Watch).with(endless))
+		unary("Check", h.Check), unary("List", h.List), serverStream("Watch", h.Watch).with(endless))
 	return all
 }
 
@@ -139,21 +136,21 @@ func unary[Q, A any](name string, handle func(context.Context, *Q) (*A, error)) 
 	}
 }
 
-// serverStream describes a method that sends a stream of A. S is the interface of the stream in the generated code.
-func serverStream[A, Q, S any](name string, handle func(*Q, S) error) method {
+// serverStream describes a method that receives one Q and sends a stream of A.
+func serverStream[Q, A any](name string, handle func(*Q, grpc.ServerStreamingServer[A]) error) method {
 	return method{name: name, stream: func(stream grpc.ServerStream) error {
 		request := new(Q)
 		if err := stream.RecvMsg(request); err != nil {
 			return err
 		}
-		return handle(request, any(&grpc.GenericServerStream[Q, A]{ServerStream: stream}).(S))
+		return handle(request, &grpc.GenericServerStream[Q, A]{ServerStream: stream})
 	}}
 }
 
 // bidiStream describes a method that receives a stream of Q and sends a stream of A.
-func bidiStream[Q, A, S any](name string, handle func(S) error) method {
+func bidiStream[Q, A any](name string, handle func(grpc.BidiStreamingServer[Q, A]) error) method {
 	return method{name: name, traits: manyRequests | endless, stream: func(stream grpc.ServerStream) error {
-		return handle(any(&grpc.GenericServerStream[Q, A]{ServerStream: stream}).(S))
+		return handle(&grpc.GenericServerStream[Q, A]{ServerStream: stream})
 	}}
 }
 

@@ -2,8 +2,6 @@ package api
 
 import (
 	"net/http"
-	"path"
-	"strings"
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
@@ -34,18 +32,15 @@ func (noMetrics) ForMethod(_, _, _ string) (started func(), handled func(codes.C
 func (noMetrics) CountReceived(int) {}
 func (noMetrics) CountSent(int)     {}
 
-// countersFor returns the functions that count the calls of m.
-func (s *Server) countersFor(m *method) (started func(), handled func(codes.Code)) {
-	kind := "unary"
+// kind returns the kind of m for Metrics.ForMethod.
+func (m *method) kind() string {
 	switch {
 	case m.is(manyRequests):
-		kind = "bidi_stream"
+		return "bidi_stream"
 	case m.stream != nil:
-		kind = "server_stream"
+		return "server_stream"
 	}
-
-	service, name := path.Split(m.name)
-	return s.config.Metrics.ForMethod(kind, strings.Trim(service, "/"), name)
+	return "unary"
 }
 
 // handledCode returns the status code that a client receives if a handler returns err.

@@ -176,14 +176,12 @@ func (s *Service) Leader(ctx context.Context, r *LeaderRequest) (*LeaderResponse
 	return s.leaderResponse(found.Revision, &found.KVs[0]), nil
 }
 
+// leaderStream is the stream of an Observe call.
+type leaderStream = grpc.ServerStreamingServer[LeaderResponse]
+
 // Observe implements the Election service's Observe RPC: it streams every leader and each of its values, in order.
 // As in etcd, the stream ends without an error if it has fallen behind a compaction.
-func (s *Service) Observe(stream grpc.ServerStream) error {
-	var r LeaderRequest
-	if err := stream.RecvMsg(&r); err != nil {
-		return err
-	}
-
+func (s *Service) Observe(r *LeaderRequest, stream leaderStream) error {
 	var err error
 	// Begin with the current leader (revision 0), and continue from where each one's key was deleted.
 	for at := kv.Revision(0); err == nil; {
@@ -197,7 +195,7 @@ func (s *Service) Observe(stream grpc.ServerStream) error {
 
 // observeLeader sends the values of the leader at a revision (0 for the current one), or else of the next leader. It
 // returns the revision at which that leader's key was deleted.
-func (s *Service) observeLeader(stream grpc.ServerStream, election string, at kv.Revision) (kv.Revision, error) {
+func (s *Service) observeLeader(stream leaderStream, election string, at kv.Revision) (kv.Revision, error) {
 	ctx := stream.Context()
 	read := queue.Head(election)
 	read.Revision = at
@@ -220,7 +218,7 @@ func (s *Service) observeLeader(stream grpc.ServerStream, election string, at kv
 		})
 	}
 	if err == nil {
-		err = stream.SendMsg(s.leaderResponse(at, &leader))
+		err = stream.Send(s.leaderResponse(at, &leader))
 	}
 	if err != nil {
 		return 0, err
@@ -231,7 +229,7 @@ func (s *Service) observeLeader(stream grpc.ServerStream, election string, at kv
 		if e.Kind == kv.EventDelete {
 			return false, nil
 		}
-		return true, stream.SendMsg(s.leaderResponse(revision, &e.KV))
+		return true, stream.Send(s.leaderResponse(revision, &e.KV))
 	})
 	return at, err
 }

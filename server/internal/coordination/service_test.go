@@ -12,7 +12,7 @@ import (
 	"github.com/castaway-kv/castaway/server/backend"
 )
 
-// observer is the stream of an Observe call for the election "e". It ends the call after one response.
+// observer is the stream of an Observe call. It ends the call after one response.
 type observer struct {
 	grpc.ServerStream
 	response *LeaderResponse
@@ -22,13 +22,8 @@ var errObserved = errors.New("the observer has a response")
 
 func (*observer) Context() context.Context { return context.Background() }
 
-func (*observer) RecvMsg(request any) error {
-	request.(*LeaderRequest).Name = []byte("e")
-	return nil
-}
-
-func (o *observer) SendMsg(response any) error {
-	o.response = response.(*LeaderResponse)
+func (o *observer) Send(response *LeaderResponse) error {
+	o.response = response
 	return errObserved
 }
 
@@ -51,7 +46,7 @@ func TestResponsesShareLeader(t *testing.T) {
 	}
 
 	var o observer
-	if err := s.Observe(&o); !errors.Is(err, errObserved) {
+	if err := s.Observe(&LeaderRequest{Name: []byte("e")}, &o); !errors.Is(err, errObserved) {
 		t.Fatal(err)
 	}
 
