@@ -91,7 +91,7 @@ func (s *service) changeAuth(ctx context.Context, r kv.AuthRequest) (*authChange
 
 // UserAdd adds a user. As in etcd, it ignores HashedPassword, and accepts an empty password.
 func (s *service) UserAdd(ctx context.Context, r *pb.AuthUserAddRequest) (_ *authChanged, err error) {
-	add := kv.AuthRequest{Action: kv.UserAdd, User: r.Name, NoPassword: r.Options != nil && r.Options.NoPassword}
+	add := kv.AuthRequest{Action: kv.UserAdd, User: r.Name, NoPassword: r.Options.GetNoPassword()}
 	if !add.NoPassword {
 		if add.Hash, err = s.config.Authenticator.Passwords.Hash(r.Name, r.Password); err != nil {
 			return nil, err

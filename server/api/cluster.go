@@ -14,7 +14,7 @@ import (
 var errSingleMember = status.Error(codes.FailedPrecondition, ErrSingleMember.Error())
 
 // clusterHeader returns the header of the Cluster service's responses, which has no revision.
-func (s *service) clusterHeader() *pb.ResponseHeader { return s.fillHeader(&pb.ResponseHeader{}) }
+func (s *service) clusterHeader() *pb.ResponseHeader { return s.headerAt(0) }
 
 func membersToWire(members []Member) (list []*pb.Member) {
 	for _, m := range members {

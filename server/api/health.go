@@ -14,11 +14,15 @@ import (
 	"github.com/castaway-kv/castaway/server/backend"
 )
 
-// handleHealth adds /health, /livez and /readyz to mux.
+// handleHealth adds /health, /livez and /readyz to mux. Each single check has a path too, such as /readyz/non_learner.
 func handleHealth(mux *http.ServeMux, b backend.Backend) {
 	mux.HandleFunc("GET /health", func(w http.ResponseWriter, r *http.Request) { serveHealth(w, r, b) })
-	serveChecks(mux, "/livez", b, liveChecks)
-	serveChecks(mux, "/readyz", b, readyChecks)
+	for path, checks := range healthChecks {
+		mux.Handle("GET "+path, checksHandler(b, checks...))
+		for _, c := range checks {
+			mux.Handle("GET "+path+"/"+c.name, checksHandler(b, c))
+		}
+	}
 }
 
 // serveHealth serves /health exactly as etcd does, which includes not setting a Content-Type. The query parameter
@@ -79,15 +83,15 @@ type healthCheck struct {
 	run  func(context.Context, backend.Backend) error
 }
 
-var (
-	liveChecks  = []healthCheck{{"serializable_read", checkRead}}
-	readyChecks = []healthCheck{
+var healthChecks = map[string][]healthCheck{
+	"/livez": {{"serializable_read", checkRead}},
+	"/readyz": {
 		{"data_corruption", checkNotCorrupt},
 		{"serializable_read", checkRead},
 		{"linearizable_read", checkProgress},
 		{"non_learner", checkNotLearner},
-	}
-)
+	},
+}
 
 // checkRead is a health check that passes if b can serve a serializable read.
 func checkRead(ctx context.Context, b backend.Backend) error {
@@ -132,42 +136,34 @@ func checkNotLearner(_ context.Context, b backend.Backend) error {
 	return nil
 }
 
-// serveChecks registers a handler at path that runs all health checks, and one at path/name for each single check.
-func serveChecks(mux *http.ServeMux, path string, b backend.Backend, checks []healthCheck) {
-	mux.HandleFunc("GET "+path, func(w http.ResponseWriter, r *http.Request) { runChecks(w, r, b, checks) })
-	for _, c := range checks {
-		mux.HandleFunc("GET "+path+"/"+c.name, func(w http.ResponseWriter, r *http.Request) {
-			runChecks(w, r, b, []healthCheck{c})
-		})
-	}
-}
+// checksHandler runs the health checks that a request does not exclude, and responds with "ok", or with status 503 and
+// the results.
+func checksHandler(b backend.Backend, checks ...healthCheck) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		query := r.URL.Query()
+		var report strings.Builder
+		failed := false
 
-// runChecks runs the health checks that r does not exclude, and responds with "ok", or with status 503 and the
-// results.
-func runChecks(w http.ResponseWriter, r *http.Request, b backend.Backend, checks []healthCheck) {
-	query := r.URL.Query()
-	var report strings.Builder
-	failed := false
-
-	for _, c := range checks {
-		if slices.Contains(query["exclude"], c.name) {
-			continue
+		for _, c := range checks {
+			if slices.Contains(query["exclude"], c.name) {
+				continue
+			}
+			if err := c.run(r.Context(), b); err != nil {
+				failed = true
+				fmt.Fprintf(&report, "[-]%s failed: %v\n", c.name, err)
+			} else {
+				fmt.Fprintf(&report, "[+]%s ok\n", c.name)
+			}
 		}
-		if err := c.run(r.Context(), b); err != nil {
-			failed = true
-			fmt.Fprintf(&report, "[-]%s failed: %v\n", c.name, err)
-		} else {
-			fmt.Fprintf(&report, "[+]%s ok\n", c.name)
+
+		if failed {
+			http.Error(w, report.String(), http.StatusServiceUnavailable)
+			return
 		}
-	}
 
-	if failed {
-		http.Error(w, report.String(), http.StatusServiceUnavailable)
-		return
+		if !query.Has("verbose") {
+			report.Reset()
+		}
+		_, _ = fmt.Fprint(w, report.String(), "ok\n") // fails only if the client has disconnected
 	}
-
-	if !query.Has("verbose") {
-		report.Reset()
-	}
-	_, _ = fmt.Fprint(w, report.String(), "ok\n") // fails only if the client has disconnected
 }

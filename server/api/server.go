@@ -1,7 +1,6 @@
 package api
 
 import (
-	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -15,6 +14,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"golang.org/x/sync/errgroup"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials"
 	"google.golang.org/grpc/credentials/insecure"
@@ -158,8 +158,7 @@ func (g gateCredentials) ServerHandshake(c net.Conn) (net.Conn, credentials.Auth
 	if state == nil {
 		return g.TransportCredentials.ServerHandshake(c)
 	}
-	level := credentials.CommonAuthInfo{SecurityLevel: credentials.PrivacyAndIntegrity}
-	return c, credentials.TLSInfo{State: *state, CommonAuthInfo: level}, nil
+	return c, credentials.TLSInfo{State: *state, SecurityLevel: credentials.PrivacyAndIntegrity}, nil
 }
 
 // withConn returns a context for the requests of c, which may be nil. To the backend, a connection is a client.
@@ -259,19 +258,19 @@ func (s *Server) Shutdown(ctx context.Context) error {
 	s.budgets.stop()
 
 	// The servers tell their clients to go away, and close each connection after its last response.
-	var servers, gates sync.WaitGroup
+	var servers sync.WaitGroup
 	servers.Go(s.grpc.GracefulStop)
 	servers.Go(func() { _ = s.http.Shutdown(s.stopped) })   // ends with abandon
 	servers.Go(func() { _ = s.status.Shutdown(s.stopped) }) // ends with abandon
-	var errs [3]error
-	for i, g := range s.gates() {
-		gates.Go(func() { errs[i] = g.Drain(ctx) })
+	var draining errgroup.Group
+	for _, g := range s.gates() {
+		draining.Go(func() error { return g.Drain(ctx) })
 	}
-	gates.Wait()
+	err := draining.Wait()
 
 	s.abandon()
 	servers.Wait()
-	return errors.Join(cmp.Or(errs[:]...), s.Stop())
+	return errors.Join(err, s.Stop())
 }
 
 // Stop closes all listeners and connections, and waits for the server's goroutines. Requests that are in progress may
@@ -280,8 +279,8 @@ func (s *Server) Shutdown(ctx context.Context) error {
 // After a request whose body was cut off, a goroutine of net/http may sleep for another half second.
 func (s *Server) Stop() error { return s.stop() }
 
-func (s *Server) gates() [3]*admission.Gate {
-	return [...]*admission.Gate{s.clientGate, s.statusGate, s.pipeGate}
+func (s *Server) gates() []*admission.Gate {
+	return []*admission.Gate{s.clientGate, s.statusGate, s.pipeGate}
 }
 
 // abandon closes all connections, which cancels their requests.

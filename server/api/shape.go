@@ -129,22 +129,17 @@ func forEachMessage(data []byte, visit func(protowire.Number, []byte) error) err
 		}
 		data = data[n:]
 
-		var value []byte
-		if kind == protowire.BytesType {
-			value, n = protowire.ConsumeBytes(data)
-		} else {
-			n = protowire.ConsumeFieldValue(field, kind, data)
-		}
+		n = protowire.ConsumeFieldValue(field, kind, data)
 		if n < 0 {
 			return malformedRequest(protowire.ParseError(n))
 		}
-		data = data[n:]
-
 		if kind == protowire.BytesType {
+			value, _ := protowire.ConsumeBytes(data)
 			if err := visit(field, value); err != nil {
 				return err
 			}
 		}
+		data = data[n:]
 	}
 	return nil
 }

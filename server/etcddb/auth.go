@@ -123,8 +123,7 @@ func decodeUser(value []byte) (*auth.User, error) {
 	var u authpb.User
 	err := proto.Unmarshal(value, &u)
 	return &auth.User{
-		Name: string(u.Name), Hash: string(u.Password), Roles: u.Roles,
-		NoPassword: u.Options != nil && u.Options.NoPassword,
+		Name: string(u.Name), Hash: string(u.Password), Roles: u.Roles, NoPassword: u.Options.GetNoPassword(),
 	}, err
 }
 

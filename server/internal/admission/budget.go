@@ -50,9 +50,8 @@ type Budget struct {
 	mu       sync.Mutex
 	used     int64
 	accounts map[*Conn]*account
-	// waiting holds the accounts that have waiters, in order of arrival. waiters is the sum of their queue lengths.
+	// waiting holds the accounts that have waiters, in order of arrival.
 	waiting []*account
-	waiters int
 	// waitersHold is the amount that the waiters can take up; see Limits.WaiterHolds.
 	waitersHold int64
 	// timer is not nil while a progress check is due.
@@ -213,7 +212,6 @@ func (a *account) enqueue(w *waiter) *list.Element {
 	b := a.budget
 	place := a.queue.PushBack(w)
 	a.wanted += w.amount
-	b.waiters++
 	b.waitersHold += min(w.amount, b.limits.WaiterHolds)
 
 	switch {
@@ -229,7 +227,7 @@ func (a *account) enqueue(w *waiter) *list.Element {
 	}
 
 	b.wake()
-	if b.timer == nil && b.waiters > 0 {
+	if b.timer == nil && len(b.waiting) > 0 {
 		b.startInterval()
 	}
 	return place
@@ -240,7 +238,6 @@ func (a *account) resolve(place *list.Element, err error) {
 	b := a.budget
 	w := a.queue.Remove(place).(*waiter)
 	a.wanted -= w.amount
-	b.waiters--
 	b.waitersHold -= min(w.amount, b.limits.WaiterHolds)
 
 	if a.queue.Len() == 0 {
@@ -292,7 +289,7 @@ func (b *Budget) startInterval() {
 	b.timer = time.AfterFunc(CheckInterval, func() {
 		b.mu.Lock()
 		victims := b.check()
-		if b.waiters > 0 {
+		if len(b.waiting) > 0 {
 			b.startInterval()
 		} else {
 			b.timer = nil

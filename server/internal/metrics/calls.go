@@ -2,6 +2,7 @@ package metrics
 
 import (
 	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/promauto"
 	"google.golang.org/grpc/codes"
 )
 
@@ -12,20 +13,21 @@ type callCounter struct {
 	received, sent   prometheus.Counter
 }
 
-// newCallCounter returns Prometheus counters for gRPC calls, with no methods added yet.
-func newCallCounter() *callCounter {
+// newCallCounter adds the counters for gRPC calls to registry. They have no methods yet.
+func newCallCounter(registry *prometheus.Registry) *callCounter {
+	factory := promauto.With(registry)
 	labels := []string{"grpc_type", "grpc_service", "grpc_method"}
 	return &callCounter{
-		started: prometheus.NewCounterVec(prometheus.CounterOpts{
+		started: factory.NewCounterVec(prometheus.CounterOpts{
 			Name: "grpc_server_started_total", Help: "Number of RPCs started.",
 		}, labels),
-		handled: prometheus.NewCounterVec(prometheus.CounterOpts{
+		handled: factory.NewCounterVec(prometheus.CounterOpts{
 			Name: "grpc_server_handled_total", Help: "Number of RPCs completed, by status code.",
 		}, append(labels, "grpc_code")),
-		received: prometheus.NewCounter(prometheus.CounterOpts{
+		received: factory.NewCounter(prometheus.CounterOpts{
 			Name: "etcd_network_client_grpc_received_bytes_total", Help: "Bytes received from gRPC clients.",
 		}),
-		sent: prometheus.NewCounter(prometheus.CounterOpts{
+		sent: factory.NewCounter(prometheus.CounterOpts{
 			Name: "etcd_network_client_grpc_sent_bytes_total", Help: "Bytes sent to gRPC clients.",
 		}),
 	}

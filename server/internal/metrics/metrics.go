@@ -20,12 +20,11 @@ type Registry struct {
 
 // New returns the metrics of a backend whose storage quota is the given number of bytes. It also serves others.
 func New(b backend.Backend, quota int64, others ...prometheus.Collector) *Registry {
-	calls := newCallCounter()
 	registry := prometheus.NewRegistry()
-	registry.MustRegister(statusCollector{b, quota}, calls.started, calls.handled, calls.received, calls.sent,
+	registry.MustRegister(statusCollector{b, quota},
 		collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	registry.MustRegister(others...)
-	return &Registry{promhttp.HandlerFor(registry, promhttp.HandlerOpts{}), calls}
+	return &Registry{promhttp.HandlerFor(registry, promhttp.HandlerOpts{}), newCallCounter(registry)}
 }
 
 // NewSyncHistogram returns etcd's histogram of WAL sync durations. Use its Observe method as server.Config.OnSync,
