@@ -95,7 +95,7 @@ func (h *Handler) respond(ctx context.Context, w http.ResponseWriter, q *request
 		return err
 	}
 
-	e, index, err := h.write(ctx, q)
+	e, err := h.write(ctx, q)
 	if err != nil {
 		return err
 	}
@@ -104,11 +104,11 @@ func (h *Handler) respond(ctx context.Context, w http.ResponseWriter, q *request
 	if q.action.isPut() && e.PrevNode == nil {
 		status = http.StatusCreated
 	}
+	h.writeHeader(w, status, e.Node.Modified)
+
 	if q.action.isPut() && q.noValue {
 		e.Node, e.PrevNode = nil, nil
 	}
-
-	h.writeHeader(w, status, index)
 	writeJSON(w, e)
 	return nil
 }

@@ -3,7 +3,6 @@ package apiv2
 import (
 	"cmp"
 	"context"
-	"iter"
 	"slices"
 	"strings"
 
@@ -17,16 +16,15 @@ func markerKey(dir string) string { return strings.TrimSuffix(dir, "/") + "/" }
 // pathOf returns the v2 path of a v3 key, by removing the trailing slash that marks a directory.
 func pathOf(key string) string { return strings.TrimSuffix(key, "/") }
 
-// pathsBetween yields each path on the way from dir, exclusive, down to targetPath. For example, pathsBetween("/a",
-// "/a/b/c") yields "/a/b" and "/a/b/c".
-func pathsBetween(dir, targetPath string) iter.Seq[string] {
-	return func(yield func(string) bool) {
-		for i := len(markerKey(dir)); i <= len(targetPath); i++ {
-			if (i == len(targetPath) || targetPath[i] == '/') && !yield(targetPath[:i]) {
-				return
-			}
+// pathsTo returns the ancestors of targetPath without the root, and then targetPath itself. For "/a/b", these are
+// "/a" and "/a/b".
+func pathsTo(targetPath string) (paths []string) {
+	for i := len("/"); i < len(targetPath); i++ {
+		if targetPath[i] == '/' {
+			paths = append(paths, targetPath[:i])
 		}
 	}
+	return append(paths, targetPath)
 }
 
 // visible reports whether recursive listings and watches of dir include the path p.
@@ -67,7 +65,7 @@ type pathView struct {
 
 // readPath reads targetPath, its parent directories, and up to maxKeys keys inside it. A maxKeys of 0 means all.
 func (h *Handler) readPath(ctx context.Context, targetPath string, maxKeys int64) (*pathView, error) {
-	return h.readPathsAt(ctx, slices.Collect(pathsBetween("/", targetPath)), 0, maxKeys)
+	return h.readPathsAt(ctx, pathsTo(targetPath), 0, maxKeys)
 }
 
 // readPathsAt reads a key or directory and its ancestors at rev (0 for the newest revision). paths lists the ancestors

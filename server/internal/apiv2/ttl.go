@@ -182,7 +182,7 @@ func (h *Handler) countLeaseExpiries(changes []kv.Event) {
 // directory was updated in the meantime.
 func (h *Handler) expire(ctx context.Context, q *request) {
 	for {
-		_, _, err := h.write(ctx, q)
+		_, err := h.write(ctx, q)
 		if err == nil {
 			h.stats[statExpirations].Add(1)
 		}

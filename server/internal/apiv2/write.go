@@ -40,18 +40,15 @@ func (t *pathLocks) lock(q *request) (release func()) {
 	}
 }
 
-// write executes a mutating request, retrying after conflicts. It returns the response body and the new revision.
-func (h *Handler) write(ctx context.Context, q *request) (*event, kv.Revision, error) {
+// write executes a mutating request, retrying after conflicts. It returns the response body.
+func (h *Handler) write(ctx context.Context, q *request) (*event, error) {
 	defer h.locks.lock(q)()
 	for ctx.Err() == nil {
-		switch e, err := h.tryWrite(ctx, q); {
-		case err == nil:
-			return e, e.Node.Modified, nil
-		case !errors.Is(err, errConflict):
-			return nil, 0, err
+		if e, err := h.tryWrite(ctx, q); !errors.Is(err, errConflict) {
+			return e, err
 		}
 	}
-	return nil, 0, ctx.Err()
+	return nil, ctx.Err()
 }
 
 // tryWrite reads q's path, and then applies q in a transaction. It returns errConflict if another write changed the
