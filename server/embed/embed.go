@@ -142,7 +142,7 @@ func (s *Server) start() (err error) {
 	if s.api, err = api.New(member, apiConfig); err != nil {
 		return err
 	}
-	if s.client, err = newClient(s.api); err != nil {
+	if s.client, err = newClient(s); err != nil {
 		return err
 	}
 
@@ -302,7 +302,9 @@ func (s *Server) close() error {
 		}
 	}
 
-	closeAll(slices.Concat(s.clientListeners, s.httpListeners, s.metricsListeners))
+	for _, l := range slices.Concat(s.clientListeners, s.httpListeners, s.metricsListeners) {
+		_ = l.Close() // fails only if it is closed already
+	}
 	if s.client != nil {
 		_ = s.client.Close() // fails only if the program has closed it already
 	}

@@ -54,7 +54,8 @@ type listener struct {
 	endpoint
 }
 
-// listenAll listens once at every URL. If one fails, it closes the others. setting names the URLs in errors.
+// listenAll listens once at every URL. setting names the URLs in errors. The caller must close the listeners, even
+// after an error.
 func listenAll(setting string, rawURLs []string) (all []listener, err error) {
 	endpoints, err := parseEndpoints(setting, rawURLs)
 	if err != nil {
@@ -67,8 +68,7 @@ func listenAll(setting string, rawURLs []string) (all []listener, err error) {
 		}
 		l, err := e.listen()
 		if err != nil {
-			closeAll(all)
-			return nil, fmt.Errorf("can't listen at %v: %w; choose another address with %s", e, err, setting)
+			return all, fmt.Errorf("can't listen at %v: %w; choose another address with %s", e, err, setting)
 		}
 		all = append(all, listener{l, e})
 	}
@@ -104,12 +104,6 @@ func removeStaleSocket(path string) {
 		_ = c.Close() // another server is listening, so keep its socket
 	} else if errors.Is(err, syscall.ECONNREFUSED) {
 		_ = os.Remove(path) // if this fails, Listen reports the problem
-	}
-}
-
-func closeAll(listeners []listener) {
-	for _, l := range listeners {
-		_ = l.Close() // fails only if it is closed already
 	}
 }
 

@@ -20,13 +20,17 @@ type clientVerifier struct {
 	authorities []*x509.Certificate
 	pool        *x509.CertPool
 	hostnames   []string
-	revocations
+
+	// revoked holds the entries of the certificate revocation lists (RFC 5280, section 5).
+	revoked map[certificateID]bool
+	// nextUpdate is the earliest time by which one of the lists was to be replaced, or zero if none says.
+	nextUpdate   time.Time
 	warnOutdated sync.Once
 }
 
 // newClientVerifier parses the contents of t.CAFile and, if there is one, t.CRLFile.
 func (t *TLS) newClientVerifier(contents [][]byte) (v *clientVerifier, err error) {
-	v = &clientVerifier{pool: x509.NewCertPool(), hostnames: t.AllowedHostnames}
+	v = &clientVerifier{pool: x509.NewCertPool(), hostnames: t.AllowedHostnames, revoked: map[certificateID]bool{}}
 	if v.authorities, err = parseAuthorities(contents[0]); err != nil {
 		return nil, fmt.Errorf("--trusted-ca-file %s: %w", t.CAFile, err)
 	}
@@ -35,7 +39,7 @@ func (t *TLS) newClientVerifier(contents [][]byte) (v *clientVerifier, err error
 	}
 
 	if t.CRLFile != "" {
-		if v.revocations, err = parseRevocations(contents[1], v.authorities); err != nil {
+		if err := v.addRevocations(contents[1]); err != nil {
 			return nil, fmt.Errorf("--client-crl-file %s: %w", t.CRLFile, err)
 		}
 	}
@@ -100,38 +104,30 @@ func (v *clientVerifier) warnIfOutdated(log *slog.Logger) {
 // certificateID identifies a certificate. A serial number is unique only among those of one issuer.
 type certificateID struct{ rawIssuer, serial string }
 
-// revocations is the contents of a file of certificate revocation lists (RFC 5280, section 5).
-type revocations struct {
-	revoked map[certificateID]bool
-	// nextUpdate is the earliest time by which one of the lists was to be replaced, or zero if none says.
-	nextUpdate time.Time
-}
-
-// parseRevocations parses one revocation list in DER format, or several in PEM format. Each must be signed by one of
-// the authorities.
-func parseRevocations(data []byte, authorities []*x509.Certificate) (revocations, error) {
+// addRevocations adds one revocation list in DER format, or several in PEM format. Each must be signed by one of the
+// authorities.
+func (v *clientVerifier) addRevocations(data []byte) error {
 	lists, err := decodePEM(data, "X509 CRL")
 	if err != nil {
-		return revocations{}, err
+		return err
 	}
 	if len(lists) == 0 {
 		// Without PEM blocks, the whole file is one list in DER format.
-		lists = [][]byte{data}
+		return v.addList(data)
 	}
 
-	r := revocations{revoked: map[certificateID]bool{}}
 	for _, der := range lists {
-		if err := r.add(der, authorities); err != nil {
-			return revocations{}, err
+		if err := v.addList(der); err != nil {
+			return err
 		}
 	}
-	return r, nil
+	return nil
 }
 
-// add adds the entries of one revocation list in DER format.
+// addList adds the entries of one revocation list in DER format.
 //
 //nolint:staticcheck // the newer x509.ParseRevocationList rejects version 1, which openssl ca writes by default
-func (r *revocations) add(der []byte, authorities []*x509.Certificate) error {
+func (v *clientVerifier) addList(der []byte) error {
 	list, err := x509.ParseDERCRL(der)
 	if err != nil {
 		return errors.New("it is not a certificate revocation list in DER or PEM format")
@@ -142,7 +138,7 @@ func (r *revocations) add(der []byte, authorities []*x509.Certificate) error {
 	}
 
 	isSigned := false
-	for _, authority := range authorities {
+	for _, authority := range v.authorities {
 		if authority.CheckCRLSignature(list) != nil {
 			continue
 		}
@@ -150,15 +146,15 @@ func (r *revocations) add(der []byte, authorities []*x509.Certificate) error {
 		// The list may encode the authority's name differently. Certificates in a verified chain never do.
 		issuer := string(authority.RawSubject)
 		for _, entry := range contents.RevokedCertificates {
-			r.revoked[certificateID{issuer, entry.SerialNumber.String()}] = true
+			v.revoked[certificateID{issuer, entry.SerialNumber.String()}] = true
 		}
 	}
 	if !isSigned {
 		return fmt.Errorf("the list issued by %q is not signed by an authority in --trusted-ca-file", contents.Issuer)
 	}
 
-	if next := contents.NextUpdate; !next.IsZero() && (r.nextUpdate.IsZero() || next.Before(r.nextUpdate)) {
-		r.nextUpdate = next
+	if next := contents.NextUpdate; !next.IsZero() && (v.nextUpdate.IsZero() || next.Before(v.nextUpdate)) {
+		v.nextUpdate = next
 	}
 	return nil
 }
