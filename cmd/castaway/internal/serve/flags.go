@@ -64,6 +64,11 @@ func newServeOptions() *serveOptions {
 // finishConfig completes o.config from the other fields, and validates it.
 func (o *serveOptions) finishConfig() (err error) {
 	c := &o.config
+	c.Dir = cmp.Or(c.Dir, cmp.Or(c.Name, "default")+".castaway")
+	if o.memory {
+		c.Dir = ""
+	}
+
 	switch {
 	case len(c.ClientURLs) == 0:
 		return errors.New("--listen-client-urls is empty, so no client could connect")
@@ -74,15 +79,14 @@ func (o *serveOptions) finishConfig() (err error) {
 	// A validity of 0 selects the default.
 	case o.validityYears < 0 || o.validityYears > maxValidityYears:
 		return fmt.Errorf("--self-signed-cert-validity must be from 1 to %d years", maxValidityYears)
+	// A new member with this state is meant to join a cluster. Deployment tools keep it after the first start.
+	case o.clusterState == "existing" && !hasData(c.Dir):
+		return errors.New("--initial-cluster-state is existing, but there is no data yet: " +
+			"castaway serve is always a single member and can't join a cluster")
+	case o.clusterState != "" && o.clusterState != "new" && o.clusterState != "existing":
+		return fmt.Errorf("--initial-cluster-state: expected new or existing, found %q", o.clusterState)
 	}
 
-	c.Dir = cmp.Or(c.Dir, cmp.Or(c.Name, "default")+".castaway")
-	if o.memory {
-		c.Dir = ""
-	}
-	if err := checkClusterState(o.clusterState, c.Dir); err != nil {
-		return err
-	}
 	if c.ProgressInterval > 0 {
 		c.ProgressInterval = max(c.ProgressInterval, minProgressInterval)
 	}
@@ -106,19 +110,6 @@ func (o *serveOptions) finishConfig() (err error) {
 		return err
 	}
 	return c.Validate()
-}
-
-// checkClusterState rejects the state "existing" for a new member, which would be meant to join a cluster. Deployment
-// tools leave that state in place after the first start.
-func checkClusterState(state, dir string) error {
-	switch {
-	case state == "existing" && !hasData(dir):
-		return errors.New("--initial-cluster-state is existing, but there is no data yet: " +
-			"castaway serve is always a single member and can't join a cluster")
-	case state != "" && state != "new" && state != "existing":
-		return fmt.Errorf("--initial-cluster-state: expected new or existing, found %q", state)
-	}
-	return nil
 }
 
 // logLevels maps etcd's log levels to ours. Errors are never hidden, because one may say that data is exposed.

@@ -28,13 +28,13 @@ func (o *serveOptions) resolve(table []*setting, flags []assignment, environ []s
 	}
 
 	r := resolver{applied: map[*setting]assignment{}, warnings: warnings}
+	// etcdReads has the assignments that etcd would apply.
+	etcdReads := slices.Concat(variables, flags)
 	// Later assignments override earlier ones: flags override variables, and the file overrides both.
-	if err := r.applyAll(slices.Concat(variables, flags)); err != nil {
+	if err := r.applyAll(etcdReads); err != nil {
 		return nil, err
 	}
 
-	// etcdReads has the assignments that etcd would apply.
-	etcdReads := slices.Concat(variables, flags)
 	if o.configFile != "" {
 		if etcdReads, warnings, err = parseFile(table, o.configFile); err != nil {
 			return nil, err

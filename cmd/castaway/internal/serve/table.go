@@ -94,7 +94,7 @@ func (o *serveOptions) securitySettings() []*setting {
 		implement("client-crl-file", &t.CRLFile, "`file` with revoked certificates; reloaded when it changes"),
 		implement("client-cert-allowed-hostname", &t.AllowedHostnames,
 			"accept only client certificates for one of these `names`").inFile(section + "allowed-hostname").
-			checkedBy(warnIfEmpty("--client-cert-allowed-hostname")),
+			checkedBy(checkAllowedHostnames),
 		implement("tls-min-version", &o.tlsMinVersion, "oldest TLS `version`: TLS1.2 or TLS1.3"),
 		implement("tls-max-version", &o.tlsMaxVersion, "newest TLS `version`: TLS1.2 or TLS1.3"),
 		implement("cipher-suites", &o.cipherSuites, "cipher `suites` allowed with TLS 1.2"),
@@ -279,14 +279,14 @@ func checkInitialCluster(value string) (warnings []string, err error) {
 	return nil, nil
 }
 
-// warnIfEmpty returns the check of a list that looks strict when it is empty, but then allows all, as in etcd.
-func warnIfEmpty(flagName string) func(value string) ([]string, error) {
-	return func(value string) (warnings []string, err error) {
-		if value == "" {
-			warnings = []string{flagName + " is empty, which allows all: to allow none, list an unused name"}
+// checkAllowedHostnames warns of an empty list, which looks strict but allows all, as in etcd.
+func checkAllowedHostnames(value string) (warnings []string, err error) {
+	if value == "" {
+		warnings = []string{
+			"--client-cert-allowed-hostname is empty, which allows all: to allow none, list an unused name",
 		}
-		return warnings, nil
 	}
+	return warnings, nil
 }
 
 // These functions return a flag of one type whose value is checked, but not used.
