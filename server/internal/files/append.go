@@ -164,7 +164,7 @@ func (d *Dir) startVolume(first *wal.Encoded) (err error) {
 		return err
 	}
 
-	v.path = filepath.Join(d.logPath(), volumeName(number))
+	v.path = d.join(logDir, volumeName(number))
 	v.first, v.next = number, number
 	v.isNew = true
 	if err := d.removeVolume(v.path); err != nil {
@@ -233,7 +233,7 @@ func (d *Dir) sync() error {
 		}
 	}
 	if v.isNew {
-		if err := d.syncDirs(d.logPath()); err != nil {
+		if err := d.syncDirs(d.join(logDir)); err != nil {
 			return err
 		}
 	}

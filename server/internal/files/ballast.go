@@ -1,7 +1,5 @@
 package files
 
-import "path/filepath"
-
 // The ballast is disk space for the next start, which must write to the log even if the disk has filled up. Linux
 // reserves it for emptyBallast, which stays empty so that copies of the directory are small. Node can only write it,
 // and a file of zeros needs a name that can't be the user's. A browser's host has a reserve of its own.
@@ -26,12 +24,12 @@ func (d *Dir) releaseBallast() {
 		return
 	}
 
-	if path := filepath.Join(d.path, emptyBallast); d.isEmptyFile(path) {
+	if path := d.join(emptyBallast); d.isEmptyFile(path) {
 		_ = d.truncate(path, 0)
 	}
 	// A written ballast is kept while possible, because writing it again would slow down every start.
 	if d.traits.Ballast != WrittenBallast || d.Free() < minFreeBesideBallast {
-		_ = d.disk.Remove(filepath.Join(d.path, writtenBallast)) // there may be none
+		_ = d.disk.Remove(d.join(writtenBallast)) // there may be none
 	}
 }
 
@@ -42,9 +40,9 @@ func (d *Dir) growBallast(keepFree int64) {
 		return
 	}
 
-	path := filepath.Join(d.path, emptyBallast)
+	path := d.join(emptyBallast)
 	if d.traits.Ballast == WrittenBallast || (d.exists(path) && !d.isEmptyFile(path)) { // then it's the user's
-		path = filepath.Join(d.path, writtenBallast)
+		path = d.join(writtenBallast)
 	}
 	written, _ := d.disk.Stat(path) // there may be none
 	if more := min(d.Free()-keepFree, maxBallastBytes-written.Size); more > 0 {

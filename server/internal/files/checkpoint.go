@@ -12,7 +12,7 @@ import (
 // the record's number. The record that split the log must have been synced. Appends and syncs continue meanwhile.
 func (d *Dir) InsertCheckpoint(checkpoint wal.Encoded) error {
 	return d.mutate("inserting a checkpoint", func() error {
-		volume := filepath.Join(d.logPath(), volumeName(checkpoint.Number))
+		volume := d.join(logDir, volumeName(checkpoint.Number))
 		if err := d.stepOn("make", d.makeDirs, volume); err != nil {
 			return err
 		}
@@ -20,8 +20,8 @@ func (d *Dir) InsertCheckpoint(checkpoint wal.Encoded) error {
 		if err := d.writeFile(checkpointFile(checkpoint.Number), appendRecord(nil, &checkpoint)); err != nil {
 			return err
 		}
-		d.setNeeded(filepath.Join(d.path, checkpointFile(checkpoint.Number)), true)
-		return d.stepOn("sync name", d.disk.SyncDir, d.logPath())
+		d.setNeeded(d.join(checkpointFile(checkpoint.Number)), true)
+		return d.stepOn("sync name", d.disk.SyncDir, d.join(logDir))
 	})
 }
 

@@ -3,6 +3,7 @@ package files
 import (
 	"cmp"
 	"errors"
+	"io"
 	"path/filepath"
 	"sync"
 	"time"
@@ -108,7 +109,7 @@ func (d *Dir) open(allowUnlocked bool) error {
 		return err
 	}
 	if err := d.lockWith(d.disk.Lock); allowUnlocked && errors.Is(err, ErrNoLock) {
-		d.lock.Closer = noLock{}
+		d.lock.Closer = io.NopCloser(nil) // there is nothing to unlock
 	} else if err != nil {
 		return err
 	}
@@ -121,17 +122,17 @@ func (d *Dir) open(allowUnlocked bool) error {
 
 // prepare makes the directory ready for writes, and removes what a crash has left behind.
 func (d *Dir) prepare() error {
-	if staging := filepath.Join(d.path, stagingDir); d.isWorkDir(staging) {
+	if staging := d.join(stagingDir); d.isWorkDir(staging) {
 		// What an abandoned repair has left only wastes space.
 		_ = d.removeAll(filepath.Join(staging, newDir))
 		_ = d.disk.Remove(staging)
 	}
 	d.releaseBallast()
 
-	if err := cmp.Or(d.makeDirs(d.logPath()), d.makeDirs(d.snapshotPath())); err != nil {
+	if err := cmp.Or(d.makeDirs(d.join(logDir)), d.makeDirs(d.join(snapshotDir))); err != nil {
 		return err
 	}
-	if err := d.removeMatching(d.snapshotPath(), isPartialSnapshot); err != nil {
+	if err := d.removeMatching(d.join(snapshotDir), isPartialSnapshot); err != nil {
 		return err
 	}
 
@@ -141,7 +142,7 @@ func (d *Dir) prepare() error {
 	if err := d.syncParent(d.path); err != nil {
 		return err
 	}
-	return d.syncDirs(d.path, d.snapshotPath())
+	return d.syncDirs(d.path, d.join(snapshotDir))
 }
 
 // restrictAccess makes the log's volumes and the snapshots private again, as they might not be in a copy of the
@@ -152,21 +153,15 @@ func (d *Dir) restrictAccess() {
 	}
 
 	for _, own := range ownEntries {
-		names, _ := d.listMatching(filepath.Join(d.path, own.dir), own.isOwn)
+		names, _ := d.listMatching(d.join(own.dir), own.isOwn)
 		for _, name := range names {
-			path := filepath.Join(d.path, own.dir, name)
+			path := d.join(own.dir, name)
 			if info, err := d.disk.Stat(path); err == nil && info.Mode.Perm()&^DirMode != 0 {
 				_ = d.disk.Chmod(path, info.Mode.Perm()&DirMode)
 			}
 		}
 	}
 }
-
-// logPath returns the subdirectory that holds the WAL.
-func (d *Dir) logPath() string { return filepath.Join(d.path, logDir) }
-
-// snapshotPath returns the subdirectory that holds the snapshots.
-func (d *Dir) snapshotPath() string { return filepath.Join(d.path, snapshotDir) }
 
 // mutate runs the write operation f unless the directory is closed, has failed, or has lost its lock. If f fails, this
 // and all later calls return its error, prefixed with opName.

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"syscall"
 
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/internal/say"
 )
 
@@ -35,17 +36,20 @@ func At(path string, disk Disk) *Folder { return &Folder{disk: disk, path: path}
 // Path returns the path of the directory.
 func (f *Folder) Path() string { return f.path }
 
+// join returns the path of an entry in the directory or below it.
+func (f *Folder) join(names ...string) string { return filepath.Join(f.path, filepath.Join(names...)) }
+
 // ReadFile returns the contents of a small file in the directory. The error matches fs.ErrNotExist if there is none.
 func (f *Folder) ReadFile(name string) ([]byte, error) {
 	if f.path == "" {
 		return nil, fs.ErrNotExist
 	}
-	return f.disk.ReadFile(filepath.Join(f.path, name), nil)
+	return f.disk.ReadFile(f.join(name), nil)
 }
 
 // writeFile writes a small file atomically and durably.
 func (f *Folder) writeFile(name string, data []byte) error {
-	path := filepath.Join(f.path, name)
+	path := f.join(name)
 	var file Writer
 	err := f.step("write file", func() (err error) {
 		if file, err = f.disk.OpenWriter(path+partSuffix, true); err == nil {
@@ -185,7 +189,7 @@ func (f *Folder) syncDirs(paths ...string) error {
 // listMatching is like listNames, but returns only the names that match.
 func (f *Folder) listMatching(path string, match func(name string) bool) ([]string, error) {
 	names, err := f.listNames(path)
-	return slices.DeleteFunc(names, func(name string) bool { return !match(name) }), err
+	return lists.Filter(names, match), err
 }
 
 // listNames returns the sorted names in a directory, or none if it does not exist.

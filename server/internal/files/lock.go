@@ -3,7 +3,6 @@ package files
 import (
 	"errors"
 	"io"
-	"path/filepath"
 )
 
 // ErrLocked is returned when the directory is open, in another process or in this one.
@@ -21,14 +20,9 @@ type dirLock struct {
 	Held
 }
 
-// noLock stands in for the lock on a host that has none.
-type noLock struct{}
-
-func (noLock) Close() error { return nil }
-
 // lockWith locks the directory by calling lockFile, such as Disk.Lock.
 func (d *Dir) lockWith(lockFile func(path string) (io.Closer, error)) error {
-	path := filepath.Join(d.path, lockName)
+	path := d.join(lockName)
 	lock, err := lockFile(path)
 	if err != nil {
 		return err

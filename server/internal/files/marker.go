@@ -5,7 +5,6 @@ import (
 	"errors"
 	"hash/crc32"
 	"io/fs"
-	"path/filepath"
 
 	"github.com/castaway-kv/castaway/internal/say"
 )
@@ -46,21 +45,20 @@ func (m Marker) encode() []byte {
 		m.Record, m.RecordCRC, m.Volume, m.Cluster, hadAuth, m.checksum()))
 }
 
-// readMarker reads the marker of the directory at path. The error matches fs.ErrNotExist if there is none.
-func (f *Folder) readMarker(path string) (Marker, error) {
-	path = filepath.Join(path, MarkerFile)
-	m, err := f.readMarkerFile(path)
+// readMarker reads the marker. The error matches fs.ErrNotExist if there is none.
+func (f *Folder) readMarker() (Marker, error) {
+	m, err := f.readMarkerFile(MarkerFile)
 	if errors.Is(err, fs.ErrNotExist) {
 		// A browser may replace a file by removing it first, and be killed in between.
-		if next, err := f.readMarkerFile(path + partSuffix); !errors.Is(err, ErrChecksum) {
+		if next, err := f.readMarkerFile(MarkerFile + partSuffix); !errors.Is(err, ErrChecksum) {
 			return next, err
 		}
 	}
 	return m, err
 }
 
-func (f *Folder) readMarkerFile(path string) (Marker, error) {
-	data, err := f.disk.ReadFile(path, nil)
+func (f *Folder) readMarkerFile(name string) (Marker, error) {
+	data, err := f.ReadFile(name)
 	if err != nil {
 		return Marker{}, err
 	}
@@ -82,7 +80,7 @@ func decodeMarker(data []byte) (Marker, error) {
 // keepMarker gives the marker its final name if readMarker has found it under the temporary one, which the next write
 // would truncate.
 func (d *Dir) keepMarker() error {
-	path := filepath.Join(d.path, MarkerFile)
+	path := d.join(MarkerFile)
 	if !d.isMissing(path) {
 		return nil
 	}

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/internal/say"
 )
 
@@ -50,7 +51,7 @@ func (o *Offline) ReadLog() (Log, error) {
 	if err := o.checkFinished(); err != nil {
 		return Log{}, err
 	}
-	return o.readLog(o.path)
+	return o.readLog()
 }
 
 // IsEmpty reports whether the directory is absent, or holds nobody's data.
@@ -74,24 +75,23 @@ type Replacement struct {
 // PlanReplace changes nothing. It returns an error if Replace could not move the old store, or would leave files that
 // the server can't use.
 func (o *Offline) PlanReplace() (plan Replacement, err error) {
-	path := o.path
-	names, err := o.listNames(path)
+	names, err := o.listNames(o.path)
 	if err != nil {
 		return plan, err
 	}
 	for _, name := range []string{stagingDir, swapDir} {
-		if work := filepath.Join(path, name); o.exists(work) && !o.isWorkDir(work) {
+		if work := o.join(name); o.exists(work) && !o.isWorkDir(work) {
 			return plan, say.Errorf("%s is in the way and isn't Castaway's: move it elsewhere", work)
 		}
 	}
-	plan.KeptIn = filepath.Join(path, unusedKeptName(names))
+	plan.KeptIn = o.join(unusedKeptName(names))
 
-	parts := slices.DeleteFunc(names, func(name string) bool { return !isStorePart(name) })
+	parts := lists.Filter(names, isStorePart)
 	if len(parts) == 0 {
-		return plan, o.host.CheckOwner(o.existingAncestor(path))
+		return plan, o.host.CheckOwner(o.existingAncestor(o.path))
 	}
 	for _, name := range parts {
-		part := filepath.Join(path, name)
+		part := o.join(name)
 		if err := o.host.CheckOwner(part); err != nil {
 			return plan, err
 		}
@@ -100,7 +100,7 @@ func (o *Offline) PlanReplace() (plan Replacement, err error) {
 			plan.Links = append(plan.Links, part)
 		} else if o.host.IsMountPoint(part) {
 			return plan, say.Errorf("%s is a mount point, which can't be moved aside: "+
-				"copy %s to a single file system, and repair the copy", part, path)
+				"copy %s to a single file system, and repair the copy", part, o.path)
 		}
 	}
 	return plan, nil
@@ -117,7 +117,7 @@ func (o *Offline) Replace(write func(*Dir) error) error {
 		return err
 	}
 
-	staging := filepath.Join(d.path, stagingDir)
+	staging := d.join(stagingDir)
 	if err := d.stage(filepath.Join(staging, newDir), write); err != nil {
 		// The disk may be full. stagingDir itself stays, so that no member starts with an empty store.
 		_ = d.removeWith(d.removeAll, filepath.Join(staging, newDir)) // the next attempt removes it too
@@ -128,7 +128,7 @@ func (o *Offline) Replace(write func(*Dir) error) error {
 	}
 
 	// This rename is the moment at which the new store replaces the old one.
-	if err := d.rename(staging, filepath.Join(d.path, swapDir)); err != nil {
+	if err := d.rename(staging, d.join(swapDir)); err != nil {
 		return err
 	}
 	return o.FinishReplace()
@@ -142,7 +142,7 @@ func (o *Offline) beginStaging() error {
 		return err
 	}
 	if err := d.step("make", func() error {
-		return cmp.Or(d.makeDirs(d.path), d.makeDirs(filepath.Join(d.path, stagingDir)))
+		return cmp.Or(d.makeDirs(d.path), d.makeDirs(d.join(stagingDir)))
 	}); err != nil {
 		return err
 	}

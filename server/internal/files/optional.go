@@ -3,7 +3,6 @@ package files
 import (
 	"errors"
 	"io/fs"
-	"path/filepath"
 )
 
 // ownPrefix turns a name into one that no other program would use.
@@ -36,9 +35,9 @@ func (f *Folder) WriteOptional(o Optional, data []byte) error {
 	}
 
 	name := o.Name
-	path := filepath.Join(f.path, name)
+	path := f.join(name)
 	isPartTaken := f.isTaken(o, path+partSuffix) && !f.isEmptyFile(path+partSuffix) // a crash can leave an empty one
-	if f.exists(filepath.Join(f.path, ownPrefix+name)) || f.isTaken(o, path) || isPartTaken {
+	if f.exists(f.join(ownPrefix+name)) || f.isTaken(o, path) || isPartTaken {
 		name = ownPrefix + name
 	}
 	return At(f.path, f.disk).writeFile(name, data) // without the hook, whose errors are meant to stop the member

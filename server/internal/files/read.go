@@ -1,7 +1,6 @@
 package files
 
 import (
-	"path/filepath"
 	"strconv"
 	"sync"
 
@@ -35,27 +34,27 @@ func (l *Log) Size() (size int64) {
 	return size
 }
 
-// readLog reads the log of the directory at path. If it returns a *wal.VersionError, the directory's other files may be
-// in an unknown format too, so nobody should judge or change them.
-func (f *Folder) readLog(path string) (l Log, err error) {
+// readLog reads the log. If it returns a *wal.VersionError, the directory's other files may be in an unknown format
+// too, so nobody should judge or change them.
+func (f *Folder) readLog() (l Log, err error) {
 	l.disk = f.disk
-	l.Marker, l.MarkerErr = f.readMarker(path)
-	if l.Snapshots, err = f.listSnapshots(path); err != nil {
+	l.Marker, l.MarkerErr = f.readMarker()
+	if l.Snapshots, err = f.listSnapshots(); err != nil {
 		return l, err
 	}
 
-	volumes, err := f.listNumbered(filepath.Join(path, logDir))
+	volumes, err := f.listNumbered(f.join(logDir))
 	if err != nil {
 		return l, err
 	}
 	for _, volume := range volumes {
 		l.NewestVolume, _ = strconv.ParseUint(volume, 10, 64) // listNumbered has checked it
-		names, err := f.listNumbered(filepath.Join(path, logDir, volume))
+		names, err := f.listNumbered(f.join(logDir, volume))
 		if err != nil {
 			return l, err
 		}
 		for _, name := range names {
-			l.Files = append(l.Files, filepath.Join(path, logDir, volume, name))
+			l.Files = append(l.Files, f.join(logDir, volume, name))
 		}
 	}
 
@@ -86,7 +85,7 @@ func (l *Log) scanFiles() error {
 	})
 }
 
-// listSnapshots returns the sorted names of the complete snapshots of the data directory at path.
-func (f *Folder) listSnapshots(path string) ([]string, error) {
-	return f.listMatching(filepath.Join(path, snapshotDir), isSnapshotName)
+// listSnapshots returns the sorted names of the complete snapshots.
+func (f *Folder) listSnapshots() ([]string, error) {
+	return f.listMatching(f.join(snapshotDir), isSnapshotName)
 }

@@ -41,37 +41,36 @@ var ErrUnfinished = errors.New("a restore or repair did not finish")
 
 // checkFinished returns ErrUnfinished if the directory would otherwise look empty or damaged.
 func (f *Folder) checkFinished() error {
-	path := f.path
-	names, err := f.listNames(path)
+	names, err := f.listNames(f.path)
 	switch {
-	case slices.Contains(names, swapDir) && f.isWorkDir(filepath.Join(path, swapDir)):
+	case slices.Contains(names, swapDir) && f.isWorkDir(f.join(swapDir)):
 		return say.Errorf("%s: %w, but its data is complete: repeat the command, or start the server",
-			path, ErrUnfinished)
-	case slices.Contains(names, stagingDir) && !f.hasStore(path, names):
+			f.path, ErrUnfinished)
+	case slices.Contains(names, stagingDir) && !f.hasStore(names):
 		return say.Errorf("%s: %w: repeat castaway restore, or remove %s to start with an empty store",
-			path, ErrUnfinished, filepath.Join(path, stagingDir))
+			f.path, ErrUnfinished, f.join(stagingDir))
 	}
 	return err
 }
 
-// hasStore reports whether the directory at path, whose entries are names, has any file of a store.
-func (f *Folder) hasStore(path string, names []string) bool {
+// hasStore reports whether the directory, whose entries are names, has any file of a store.
+func (f *Folder) hasStore(names []string) bool {
 	// After an error, the caller refuses the directory, which is safe.
-	volumes, _ := f.listNumbered(filepath.Join(path, logDir))
-	snapshots, _ := f.listSnapshots(path)
+	volumes, _ := f.listNumbered(f.join(logDir))
+	snapshots, _ := f.listSnapshots()
 	return slices.Contains(names, IdentityFile) || slices.Contains(names, MarkerFile) || len(volumes)+len(snapshots) > 0
 }
 
 // finishReplace completes an interrupted Replace, if there is one. It calls lock before it changes anything.
 func (d *Dir) finishReplace(lock func() error) error {
 	names, err := d.listNames(d.path)
-	if err != nil || !slices.Contains(names, swapDir) || !d.isWorkDir(filepath.Join(d.path, swapDir)) {
+	if err != nil || !slices.Contains(names, swapDir) || !d.isWorkDir(d.join(swapDir)) {
 		return err
 	}
 
 	// Another version's store may have parts that we would leave behind. Its log is in one of these places.
-	for _, store := range []string{filepath.Join(d.path, swapDir, newDir), d.path} {
-		_, err := d.readLog(store)
+	for _, store := range []string{d.join(swapDir, newDir), d.path} {
+		_, err := At(store, d.disk).readLog()
 		if _, ok := errors.AsType[*wal.VersionError](err); ok {
 			return err
 		}
@@ -89,7 +88,7 @@ func (d *Dir) finishReplace(lock func() error) error {
 // swap exchanges the parts of the old store for those in swapDir, from wherever an earlier call has stopped. names are
 // the entries of the directory.
 func (d *Dir) swap(names []string) error {
-	swap := filepath.Join(d.path, swapDir)
+	swap := d.join(swapDir)
 	staged := filepath.Join(swap, newDir)
 	// Only a restore stages a HistoryFile. After a repair, the old one still applies.
 	pending, err := d.listMatching(staged, func(name string) bool { return isStorePart(name) || name == HistoryFile })
@@ -113,7 +112,7 @@ func (d *Dir) swap(names []string) error {
 	}
 
 	for _, name := range pending {
-		if err := d.rename(filepath.Join(staged, name), filepath.Join(d.path, name)); err != nil {
+		if err := d.rename(filepath.Join(staged, name), d.join(name)); err != nil {
 			return err
 		}
 	}
@@ -130,14 +129,14 @@ func (d *Dir) swap(names []string) error {
 // returnUsersFiles moves back what swap has taken along with the old log and snapshots, but isn't part of them.
 func (d *Dir) returnUsersFiles() error {
 	for _, own := range ownEntries {
-		old := filepath.Join(d.path, swapDir, own.dir)
+		old := d.join(swapDir, own.dir)
 		if info, err := d.disk.Lstat(old); err != nil || !info.Mode.IsDir() { // a link's target hasn't moved
 			continue
 		}
 
 		names, err := d.listMatching(old, func(name string) bool { return !own.isOwn(name) })
 		for _, name := range names {
-			err = cmp.Or(err, d.rename(filepath.Join(old, name), filepath.Join(d.path, own.dir, name)))
+			err = cmp.Or(err, d.rename(filepath.Join(old, name), d.join(own.dir, name)))
 		}
 		if err != nil {
 			return err
@@ -148,8 +147,8 @@ func (d *Dir) returnUsersFiles() error {
 
 // moveToSwap moves an entry of the directory into swapDir. A symbolic link keeps leading to the same file.
 func (d *Dir) moveToSwap(name string) error {
-	from := filepath.Join(d.path, name)
-	to := filepath.Join(d.path, swapDir, name)
+	from := d.join(name)
+	to := d.join(swapDir, name)
 	info, err := d.disk.Lstat(from)
 	if err != nil {
 		return err
@@ -173,7 +172,7 @@ func (d *Dir) moveToSwap(name string) error {
 
 // retireSwap renames swapDir, which now holds the old store, to keptName. If there was no old store, it removes it.
 func (d *Dir) retireSwap(keptName string) error {
-	swap := filepath.Join(d.path, swapDir)
+	swap := d.join(swapDir)
 	if err := d.removeWith(d.removeAll, filepath.Join(swap, newDir)); err != nil {
 		return err
 	}
@@ -185,7 +184,7 @@ func (d *Dir) retireSwap(keptName string) error {
 	if len(old) == 0 {
 		err = d.removeWith(d.disk.Remove, swap)
 	} else {
-		err = d.rename(swap, filepath.Join(d.path, keptName))
+		err = d.rename(swap, d.join(keptName))
 	}
 	if err != nil {
 		return err

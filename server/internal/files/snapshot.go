@@ -4,7 +4,6 @@ import (
 	"bufio"
 	"errors"
 	"io"
-	"path/filepath"
 	"slices"
 	"strings"
 	"syscall"
@@ -49,7 +48,7 @@ func (d *Dir) SaveSnapshot(save func(w io.Writer) (name string, err error)) erro
 		return err
 	}
 
-	path := filepath.Join(d.snapshotPath(), ownPart)
+	path := d.join(snapshotDir, ownPart)
 	name := ""
 	file, err := d.disk.OpenWriter(path, true)
 	if err == nil {
@@ -127,7 +126,7 @@ func (d *Dir) snapshotFile(name string) (string, error) {
 	if !isSnapshotName(name) {
 		return "", say.Errorf("%q can't be the name of a snapshot", name)
 	}
-	return filepath.Join(d.snapshotPath(), name), nil
+	return d.join(snapshotDir, name), nil
 }
 
 // OpenSnapshot opens a snapshot for reading. If it does not exist, the error matches fs.ErrNotExist.
@@ -144,7 +143,7 @@ func (d *Dir) OpenSnapshot(name string) (File, error) {
 func (d *Dir) RemoveSnapshots(newestName string, keepNames ...string) error {
 	return d.mutateAllowingRefusal("removing snapshots", func() error {
 		defer d.growBallast(minFreeBesideBallast)
-		return d.removeMatching(d.snapshotPath(), func(name string) bool {
+		return d.removeMatching(d.join(snapshotDir), func(name string) bool {
 			return name < newestName && isSnapshotName(name) && !slices.Contains(keepNames, name)
 		})
 	})

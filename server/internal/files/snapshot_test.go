@@ -41,7 +41,7 @@ func TestSnapshots(t *testing.T) {
 		d.SaveSnapshot(saveFunc(namePadding+"1", "one")), d.SaveSnapshot(saveFunc(namePadding+"2", "two")),
 		d.SaveSnapshot(saveFunc(namePadding+"2", "TWO")),
 		d.SaveSnapshot(saveFunc(namePadding+"3", "three")), d.SaveSnapshot(saveFunc(TrialName, "not kept")),
-		os.WriteFile(filepath.Join(d.snapshotPath(), ownPart), []byte("fo"), FileMode),
+		os.WriteFile(d.join(snapshotDir, ownPart), []byte("fo"), FileMode),
 	); err != nil {
 		t.Fatal(err)
 	}

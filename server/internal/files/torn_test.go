@@ -24,7 +24,7 @@ func TestIsTorn(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	after, err := m.dir.readLog(path)
+	after, err := m.dir.readLog()
 	if err != nil {
 		t.Fatal(err)
 	}

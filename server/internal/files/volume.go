@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/castaway-kv/castaway/internal/lists"
+	"github.com/castaway-kv/castaway/internal/say"
 	"github.com/castaway-kv/castaway/replica/wal"
 )
 
@@ -17,10 +18,7 @@ const SegmentSize = 1 << 20
 
 // volumeName returns the name of the WAL directory (volume) or file whose first record has the given number. It
 // matches the file names of tidwall/wal.
-func volumeName(number uint64) string {
-	digits := strconv.FormatUint(number, 10)
-	return strings.Repeat("0", 20-len(digits)) + digits
-}
+func volumeName(number uint64) string { return say.Sprintf("%020d", number) }
 
 // listNumbered returns the sorted names in path that are record numbers: WAL directories, or the files in one.
 func (f *Folder) listNumbered(path string) ([]string, error) { return f.listMatching(path, isNumbered) }
@@ -33,7 +31,7 @@ func isNumbered(name string) bool {
 // Load reads the log and passes it to accept, which may open snapshots. If accept returns an error, so does Load, and
 // the directory stays untouched. Otherwise, Load prepares the directory for writes. Call it once, before any of them.
 func (d *Dir) Load(accept func(Log) error) error {
-	l, err := d.readLog(d.path)
+	l, err := d.readLog()
 	if err != nil {
 		return err
 	}
@@ -50,7 +48,7 @@ func (d *Dir) Load(accept func(Log) error) error {
 			d.setNeeded(file, true)
 		}
 		for _, name := range l.Snapshots {
-			d.setNeeded(filepath.Join(d.snapshotPath(), name), true)
+			d.setNeeded(d.join(snapshotDir, name), true)
 		}
 		d.loaded = l.Files
 		d.marker = l.Marker
@@ -79,15 +77,9 @@ func (d *Dir) syncLoaded(l *Log) error {
 		return err
 	}
 
-	volumes := []string{d.logPath()}
-	for _, file := range l.Files {
-		if volume := filepath.Dir(file); volume != volumes[len(volumes)-1] {
-			volumes = append(volumes, volume)
-		}
-	}
-
+	volumes := slices.Compact(lists.Map(l.Files, filepath.Dir))
 	slices.Reverse(volumes)
-	return d.syncDirs(volumes...)
+	return d.syncDirs(append(volumes, d.join(logDir))...)
 }
 
 // rewrite overwrites a file with its own contents. After a failed sync, the kernel may mark the pages clean without
@@ -122,7 +114,7 @@ func (d *Dir) Truncate(c wal.LogEnd) error {
 		}
 
 		d.loaded = lists.First(files, c.Segment+1)
-		return d.stepOn("sync", d.disk.SyncDir, d.logPath())
+		return d.syncDirs(d.join(logDir))
 	})
 }
 
@@ -134,7 +126,7 @@ func (d *Dir) remove(file string) error {
 	}
 
 	if files, err := d.listNumbered(volume); err != nil || len(files) > 0 {
-		return errors.Join(err, d.stepOn("sync", d.disk.SyncDir, volume))
+		return errors.Join(err, d.syncDirs(volume))
 	}
 	return d.removeVolume(volume)
 }
@@ -143,7 +135,7 @@ func (d *Dir) remove(file string) error {
 // durable checkpoint record.
 func (d *Dir) Trim(recordNumber uint64) error {
 	return d.mutateAllowingRefusal("trimming the log", func() error {
-		names, err := d.listNumbered(d.logPath())
+		names, err := d.listNumbered(d.join(logDir))
 		if err != nil {
 			return err
 		}
@@ -158,11 +150,11 @@ func (d *Dir) Trim(recordNumber uint64) error {
 		}
 
 		for _, name := range names[:firstKept] {
-			if err := d.removeVolume(filepath.Join(d.logPath(), name)); err != nil {
+			if err := d.removeVolume(d.join(logDir, name)); err != nil {
 				return err
 			}
 		}
-		return d.stepOn("sync name", d.disk.SyncDir, d.logPath())
+		return d.stepOn("sync name", d.disk.SyncDir, d.join(logDir))
 	})
 }
 
