@@ -100,19 +100,15 @@ func (c *compactor) noteChange(store *mvcc.Store) {
 }
 
 // oldestRetained returns the first revision that the node must keep.
-func (c *Core) oldestRetained() kv.Revision {
-	if age := c.history.Age; age > 0 {
+func (c *Core) oldestRetained() kv.Revision { return c.oldestWithin(c.history.Age) }
+
+// oldestWithin returns the first revision of the history that goes back by age or, if that is 0, by
+// Compaction.Revisions.
+func (c *Core) oldestWithin(age time.Duration) kv.Revision {
+	if age > 0 {
 		return c.ages.revisionAt(c.clock.wall.Add(-age))
 	}
 	return c.machine.Store().Revision() - kv.Revision(c.history.Revisions)
-}
-
-// oldestScheduled returns the first revision that compactRegularly keeps.
-func (c *Core) oldestScheduled() kv.Revision {
-	if age := c.history.scheduledAge(); age > 0 {
-		return c.ages.revisionAt(c.clock.wall.Add(-age))
-	}
-	return c.oldestRetained()
 }
 
 // scheduledAge returns how old the history must be for compactRegularly to discard it, or 0 without Compaction.Age.
@@ -319,7 +315,7 @@ func (c *Core) compactRegularly(t *task) {
 			continue
 		}
 
-		history := c.optionalHistory(c.oldestScheduled(), 0)
+		history := c.optionalHistory(c.oldestWithin(c.history.scheduledAge()), 0)
 		history.room = math.MaxInt64 // ignore the quota: a write that would exceed it calls makeSpace
 		target := c.oldestNeeded(&history, history.budget())
 		_ = c.compact(t, target) // it notes its errors

@@ -26,6 +26,11 @@ func (e *DamagedError) Error() string {
 		e.Dir, e.Detail, syntax.ShellQuote(e.Dir))
 }
 
+// damagef returns a *DamagedError with a formatted detail.
+func damagef(dir, format string, args ...any) error {
+	return &DamagedError{dir, say.Sprintf(format, args...)}
+}
+
 // mixedFilesAdvice ends the description of files that are intact, but do not belong together.
 const mixedFilesAdvice = "so a file is from another directory or backup " +
 	"(put the original back if you can, because a repair may combine the data of both)"
@@ -34,14 +39,14 @@ const mixedFilesAdvice = "so a file is from another directory or backup " +
 // contradict each other. It returns other errors unchanged.
 func asDamagedError(dir string, log files.Log, err error) error {
 	if x, ok := errors.AsType[*wal.NoBaseError](err); ok {
-		return &DamagedError{dir, say.Sprintf(
+		return damagef(dir,
 			"the records of the log before record %d are damaged or missing: see %s before byte %d",
-			x.First, log.Files[x.Segment], x.Offset)}
+			x.First, log.Files[x.Segment], x.Offset)
 	}
 	if x, ok := errors.AsType[*wal.ContradictionError](err); ok {
-		return &DamagedError{dir, say.Sprintf("record %d, in %s at byte %d, is intact, but %v "+
+		return damagef(dir, "record %d, in %s at byte %d, is intact, but %v "+
 			"(unless the files of two directories were mixed, this is a bug: please report it)",
-			x.Number, log.Files[x.Segment], x.Offset, x.Reason)}
+			x.Number, log.Files[x.Segment], x.Offset, x.Reason)
 	}
 	return err
 }
@@ -50,7 +55,7 @@ func asDamagedError(dir string, log files.Log, err error) error {
 // has wrong contents. After any other error, such as a lack of permission, the data may well be intact.
 func SnapshotError(dir, name string, err error) error {
 	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, mvcc.ErrDamaged) || errors.Is(err, replica.ErrChecksum) {
-		return &DamagedError{dir, say.Sprintf("%s, on which the log depends: %v", name, err)}
+		return damagef(dir, "%s, on which the log depends: %v", name, err)
 	}
 	return say.Errorf("server: %s: reading %s: %w", dir, name, err)
 }
@@ -73,20 +78,20 @@ func checkSmallFiles(dir string, reader FileReader, log *files.Log) (Identity, e
 		file := say.Sprintf("%s, which %s,", filepath.Join(dir, f.name), f.purpose)
 		switch isMissing := errors.Is(f.err, fs.ErrNotExist); {
 		case isMissing && f.isRequired:
-			return Identity{}, &DamagedError{dir, file + " is missing"}
+			return Identity{}, damagef(dir, "%s is missing", file)
 		case errors.Is(f.err, files.ErrChecksum):
-			return Identity{}, &DamagedError{dir, file + " is corrupt"}
+			return Identity{}, damagef(dir, "%s is corrupt", file)
 		case f.err != nil && !isMissing:
 			return Identity{}, f.err
 		}
 	}
 
 	if log.Marker.Volume < log.NewestVolume {
-		return Identity{}, &DamagedError{dir, filepath.Join(dir, files.MarkerFile) + " is older than the log"}
+		return Identity{}, damagef(dir, "%s is older than the log", filepath.Join(dir, files.MarkerFile))
 	}
 	if hasIdentity && log.Marker.Cluster != identity.Cluster {
-		return Identity{}, &DamagedError{dir, say.Sprintf("%s and %s have different cluster IDs, %s",
-			files.MarkerFile, files.IdentityFile, mixedFilesAdvice)}
+		return Identity{}, damagef(dir, "%s and %s have different cluster IDs, %s",
+			files.MarkerFile, files.IdentityFile, mixedFilesAdvice)
 	}
 	return identity, nil
 }
@@ -94,33 +99,31 @@ func checkSmallFiles(dir string, reader FileReader, log *files.Log) (Identity, e
 // FindDamage returns a *DamagedError if synced data is missing from a directory.
 func FindDamage(dir string, log files.Log, found replica.OpenReport) error {
 	if x := found.Loss; x != nil {
-		return &DamagedError{dir, say.Sprintf(
+		return damagef(dir,
 			"record %d is damaged or missing: it should be in %s at byte %d, and record %d proves that it was synced",
-			x.Number, log.Files[x.Segment], x.Offset, x.Proof)}
+			x.Number, log.Files[x.Segment], x.Offset, x.Proof)
 	}
 	// Recovery starts at the newest intact checkpoint, so any later one is damaged. The older files can't stand in for
 	// it, because they lack the data of an import.
 	if file := log.FindCheckpoint(baseNumber(found), found.Records); file != "" {
-		return &DamagedError{dir, say.Sprintf("the checkpoint in %s is corrupt", file)}
+		return damagef(dir, "the checkpoint in %s is corrupt", file)
 	}
 
 	if found.Records < log.Marker.Record {
-		return &DamagedError{dir, say.Sprintf(
+		return damagef(dir,
 			"its log was synced up to record %d, and is intact only up to record %d%s",
-			log.Marker.Record, found.Records, formatLogEnd(log, found.End))}
+			log.Marker.Record, found.Records, formatLogEnd(log, found.End))
 	}
 	// Record numbers are used again after a repair or a torn write, so an older log can reach the marker.
 	if volume := log.Marker.Volume; log.NewestVolume < volume && found.Records >= volume {
-		return &DamagedError{dir, say.Sprintf(
-			"the directory of its log that begins with record %d is missing", volume)}
+		return damagef(dir, "the directory of its log that begins with record %d is missing", volume)
 	}
 	// A crash during the first start leaves a marker with a checksum, and no record that could confirm it.
 	//
 	// The checksum before an inserted checkpoint is synthetic. It's never compared here, but only because startVolume
 	// in package files advanced the marker to the checkpoint's number when the log was split.
 	if found.Records > 0 && !found.CRCs.Has(log.Marker.Record, log.Marker.RecordCRC) {
-		return &DamagedError{dir, say.Sprintf("its log is not the one that %s describes, %s",
-			files.MarkerFile, mixedFilesAdvice)}
+		return damagef(dir, "its log is not the one that %s describes, %s", files.MarkerFile, mixedFilesAdvice)
 	}
 	if found.Torn {
 		tail, err := log.ReadTail(found.End)
@@ -128,15 +131,15 @@ func FindDamage(dir string, log files.Log, found replica.OpenReport) error {
 			return err
 		}
 		if !tail.IsTorn() {
-			return &DamagedError{dir, say.Sprintf("record %d was written to its end, and then damaged%s",
-				found.Records+1, formatLogEnd(log, found.End))}
+			return damagef(dir, "record %d was written to its end, and then damaged%s",
+				found.Records+1, formatLogEnd(log, found.End))
 		}
 	}
 
 	for _, name := range log.Snapshots {
 		if s, ok := ParseSnapshotName(name); ok && s.Last.Index > found.Last {
-			return &DamagedError{dir, say.Sprintf("the snapshot %s includes entry %d, but the log ends with entry %d",
-				name, s.Last.Index, found.Last)}
+			return damagef(dir, "the snapshot %s includes entry %d, but the log ends with entry %d",
+				name, s.Last.Index, found.Last)
 		}
 	}
 	return nil

@@ -8,7 +8,6 @@ import (
 	"github.com/castaway-kv/castaway/internal/say"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/machine"
-	"github.com/castaway-kv/castaway/kv/mvcc"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/replica"
 	"github.com/castaway-kv/castaway/server/internal/files"
@@ -46,11 +45,6 @@ type snapshotState struct {
 	// imported is set during Import. From importIndex on, snapshots contain it instead of the old state.
 	imported    *machine.Machine
 	importIndex raft.Index
-}
-
-// noteStore records the store of the last snapshot, from which its growth is measured.
-func (s *snapshotState) noteStore(store *mvcc.Store) {
-	s.storeSize, s.storeChanges = store.Size(), store.Changes()
 }
 
 // isIdle reports whether there is neither a snapshot nor an import in progress.
@@ -198,7 +192,7 @@ func (c *Core) beginSnapshot() *replica.SnapshotJob {
 		state = c.machine.CloneState()
 	}
 
-	s.noteStore(state.Store())
+	s.storeSize, s.storeChanges = state.Store().Size(), state.Store().Changes()
 	s.replayCost, c.log.bytes = 0, 0
 	s.remainingBytes, s.checkpointBytes = state.Size(), c.log.ahead.bytes
 	s.progress.written.Store(0)

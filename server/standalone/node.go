@@ -192,13 +192,11 @@ func (n *Node) publishStatus() {
 }
 
 func (n *Node) log(note core.Note) {
-	switch level := slog.Level(note.Level); {
-	case !note.IsFrequent:
+	level := slog.Level(note.Level)
+	if note.IsFrequent {
+		n.frequent.Add(level, note.Message, note.Args)
+	} else {
 		n.config.Log.Log(context.Background(), level, note.Message, note.Args...)
-	case level == slog.LevelInfo:
-		n.frequent.Info(note.Message, note.Args...)
-	default:
-		n.frequent.Warn(note.Message, note.Args...)
 	}
 }
 

@@ -32,9 +32,8 @@ type RepairPlan struct {
 	NewRevision                kv.Revision
 	First, Last                raft.Index
 	CorrectsByte, SavesNothing bool
-	KeptIn                     string
-	Links                      []string
 	LosesAuth, DropAuth        bool
+	files.Replacement
 
 	dir      *files.Offline
 	salvaged initialStore
@@ -60,17 +59,14 @@ func planRepair(dir *files.Offline) (*RepairPlan, error) {
 	}
 
 	r := &RepairPlan{dir: dir}
-	if _, err := verify(dir); !errors.As(err, &r.Damage) {
+	_, err := verify(dir)
+	if !errors.As(err, &r.Damage) {
 		return nil, err
 	}
 
-	replacement, err := dir.PlanReplace()
-	if err != nil {
+	if r.Replacement, err = dir.PlanReplace(); err != nil {
 		return nil, err
 	}
-	r.KeptIn = replacement.KeptIn
-	r.Links = replacement.Links
-
 	if r.salvaged.identity, err = salvageIdentity(dir); err != nil {
 		return nil, err
 	}

@@ -55,12 +55,13 @@ type group struct {
 func New(out *slog.Logger) *Log { return &Log{out: out, tiers: map[tier]map[string]*group{}} }
 
 // Info is like slog.Info. message must be a constant, and args must begin with the attributes that matter most.
-func (l *Log) Info(message string, args ...any) { l.add(slog.LevelInfo, message, args) }
+func (l *Log) Info(message string, args ...any) { l.Add(slog.LevelInfo, message, args) }
 
 // Warn is Info for a warning.
-func (l *Log) Warn(message string, args ...any) { l.add(slog.LevelWarn, message, args) }
+func (l *Log) Warn(message string, args ...any) { l.Add(slog.LevelWarn, message, args) }
 
-func (l *Log) add(level slog.Level, message string, args []any) {
+// Add is Info for any level.
+func (l *Log) Add(level slog.Level, message string, args []any) {
 	if !l.out.Enabled(context.Background(), level) {
 		return
 	}
