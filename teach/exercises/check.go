@@ -9,7 +9,6 @@ import (
 
 	"github.com/castaway-kv/castaway/internal/english"
 	"github.com/castaway-kv/castaway/teach/internal/interleave"
-	"github.com/castaway-kv/castaway/teach/internal/move"
 )
 
 // check searches all schedules of a task with one answer.
@@ -150,15 +149,15 @@ func (c *check) formatScope() string {
 	}
 
 	var faults []string
-	if s.Tried(move.Crash) {
+	if s.Tried(interleave.Crash) {
 		faults = append(faults, "crashes")
 	}
-	if s.Tried(move.Expire) {
+	if s.Tried(interleave.Expire) {
 		faults = append(faults, "pauses that outlast a lease")
 	}
-	if n := c.task.model.Timeouts; s.Tried(move.Delay) && n == math.MaxInt {
+	if n := c.task.model.Timeouts; s.Tried(interleave.Delay) && n == math.MaxInt {
 		faults = append(faults, "lost or late messages")
-	} else if s.Tried(move.Delay) {
+	} else if s.Tried(interleave.Delay) {
 		faults = append(faults, "up to "+english.Count(n, "lost or late message"))
 	}
 	if faults == nil {

@@ -8,7 +8,6 @@ import (
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/teach/internal/interleave"
-	"github.com/castaway-kv/castaway/teach/internal/move"
 )
 
 // draw returns the figure after the schedule's last step.
@@ -28,7 +27,7 @@ func (s *schedule) draw() Figure {
 	for _, d := range last.Deliveries {
 		f.People[d.Client].Response = &Message{Text: formatEvents(d.Events)}
 	}
-	if last.Move.Kind == move.Expire && last.Events != nil {
+	if last.Move.Kind == interleave.Expire && last.Events != nil {
 		f.Expired = p.Name
 		p.TTL = attachedTTL(last.Before, p.Name)
 	}
@@ -51,7 +50,7 @@ func (s *schedule) drawRevisions() (revisions []Revision) {
 		add(events, "deleted")
 	}
 	for _, step := range s.steps {
-		if step.Events != nil && step.Move.Kind == move.Expire {
+		if step.Events != nil && step.Move.Kind == interleave.Expire {
 			add(step.Events, "expired")
 		} else if step.Events != nil {
 			add(step.Events, "deleted")
@@ -138,7 +137,7 @@ func (s *schedule) drawPerson(client int) Person {
 	}
 	for i, d := range s.state.Delayed {
 		if d.Client == client {
-			arrival := interleave.Move{Client: client, Kind: move.Arrive, Delayed: i}
+			arrival := interleave.Move{Client: client, Kind: interleave.Arrive, Delayed: i}
 			p.Delayed = append(p.Delayed, Offer{formatRequest(d.Request), s.offer(arrival)})
 		}
 	}
@@ -192,7 +191,7 @@ func (s *schedule) drawRows(client int) (rows []Row) {
 	// sent has the step in which each statement sent its request. The arrival of a delayed request is no new attempt.
 	sent := make([]*interleave.Step, len(c.Program))
 	for _, step := range s.steps {
-		if step.Move.Client == client && step.Statement >= 0 && step.Move.Kind != move.Arrive {
+		if step.Move.Client == client && step.Statement >= 0 && step.Move.Kind != interleave.Arrive {
 			clear(sent[step.Statement:])
 			sent[step.Statement] = step
 		}

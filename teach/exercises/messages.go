@@ -8,7 +8,6 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/report/figure"
 	"github.com/castaway-kv/castaway/teach/internal/interleave"
-	"github.com/castaway-kv/castaway/teach/internal/move"
 )
 
 // messagesOf returns the labels of a step's two arrows. Either may be nil.
@@ -16,13 +15,13 @@ func messagesOf(step *interleave.Step) (request, response *Message) {
 	switch kind := step.Move.Kind; {
 	case step.Watch != nil:
 		return &Message{Text: "listen " + formatWatchStart(step.Watch.Start)}, responseOf(step)
-	case step.Request == nil || kind == move.Expire || kind == move.Delay:
+	case step.Request == nil || kind == interleave.Expire || kind == interleave.Delay:
 		return nil, nil
-	case kind == move.LoseRequest:
+	case kind == interleave.LoseRequest:
 		return &Message{Text: formatRequest(step.Request), IsLost: true}, nil
 	default:
 		response = responseOf(step)
-		response.IsLost = kind != move.Serve // nobody waits for the response to a late request
+		response.IsLost = kind != interleave.Serve // nobody waits for the response to a late request
 		return &Message{Text: formatRequest(step.Request)}, response
 	}
 }

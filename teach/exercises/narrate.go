@@ -10,7 +10,6 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/report/figure"
 	"github.com/castaway-kv/castaway/teach/internal/interleave"
-	"github.com/castaway-kv/castaway/teach/internal/move"
 )
 
 // narrate describes s.steps[i].
@@ -23,11 +22,11 @@ func (s *schedule) narrate(i int) string {
 	// The task's own sentences don't know what the learner has typed, or what the network does.
 	text := s.task.narration.Format(step)
 	isTyped := step.Blank() != "" && s.answer.IsTyped()
-	if text == "" || isTyped || kind.TimesOut() || kind == move.Arrive {
+	if text == "" || isTyped || kind.TimesOut() || kind == interleave.Arrive {
 		text = describeMove(step, name)
 	}
 
-	if kind != move.Arrive && kind != move.Crash && isPaused(step.Move.Client, s.steps[:i]) {
+	if kind != interleave.Arrive && kind != interleave.Crash && isPaused(step.Move.Client, s.steps[:i]) {
 		text = name + " wakes up. " + text
 	}
 	for _, d := range step.Deliveries {
@@ -38,21 +37,21 @@ func (s *schedule) narrate(i int) string {
 
 func describeMove(step *interleave.Step, name string) string {
 	switch kind := step.Move.Kind; {
-	case kind == move.Crash:
+	case kind == interleave.Crash:
 		return name + " crashes."
-	case kind == move.Expire && step.Events == nil:
+	case kind == interleave.Expire && step.Events == nil:
 		return name + " dozes off."
-	case kind == move.Expire:
+	case kind == interleave.Expire:
 		return fmt.Sprintf("%s dozes off, and the timer runs out. The store %s.", name, english.List(effectsOf(step)))
 	case step.Request == nil && step.Watch == nil:
 		return name + "’s request isn’t valid."
-	case kind == move.LoseRequest:
+	case kind == interleave.LoseRequest:
 		return fmt.Sprintf("%s’s request is lost, so %[1]s hears nothing.", name)
-	case kind == move.Delay:
+	case kind == interleave.Delay:
 		return fmt.Sprintf("%s’s request gets stuck on the way, so %[1]s hears nothing.", name)
-	case kind == move.LoseResponse:
+	case kind == interleave.LoseResponse:
 		return describeExecution(step, name, name) + " The response is lost."
-	case kind == move.Arrive:
+	case kind == interleave.Arrive:
 		return name + "’s old request finally arrives. " + describeExecution(step, "It", "it")
 	default:
 		return describeExecution(step, name, name)

@@ -8,7 +8,6 @@ import (
 
 	"github.com/castaway-kv/castaway/internal/english"
 	"github.com/castaway-kv/castaway/teach/internal/interleave"
-	"github.com/castaway-kv/castaway/teach/internal/move"
 )
 
 // Page returns the task's words and its first figure.
@@ -76,7 +75,7 @@ func (c *check) view(q Query) *View {
 	for _, id := range q.Moves {
 		s.makeFirst(func(m interleave.Move) bool { return c.moveID(m) == id })
 	}
-	isFaultFree := func(m interleave.Move) bool { return m.Kind == move.Serve || m.Kind == move.Arrive }
+	isFaultFree := func(m interleave.Move) bool { return m.Kind == interleave.Serve || m.Kind == interleave.Arrive }
 	for q.Finish && s.makeFirst(isFaultFree) {
 	}
 
@@ -101,13 +100,13 @@ func (c *check) view(q Query) *View {
 
 // moveVerbs name the kinds of moves, on buttons and in the IDs of moves.
 var moveVerbs = [...]struct{ id, label string }{
-	move.Serve:        {"send", ""},
-	move.LoseResponse: {"lose-response", "Lose response"},
-	move.LoseRequest:  {"lose-request", "Lose request"},
-	move.Delay:        {"delay", "Delay request"},
-	move.Arrive:       {"deliver", "Deliver"},
-	move.Expire:       {"pause", "Pause"},
-	move.Crash:        {"crash", "Crash"},
+	interleave.Serve:        {"send", ""},
+	interleave.LoseResponse: {"lose-response", "Lose response"},
+	interleave.LoseRequest:  {"lose-request", "Lose request"},
+	interleave.Delay:        {"delay", "Delay request"},
+	interleave.Arrive:       {"deliver", "Deliver"},
+	interleave.Expire:       {"pause", "Pause"},
+	interleave.Crash:        {"crash", "Crash"},
 }
 
 // moveID returns the name of a move in a Query, such as "pause-Ann".
@@ -155,8 +154,8 @@ func (s *schedule) makeFirst(matches func(interleave.Move) bool) bool {
 // isPaused reports whether a client has sent nothing since its lease expired in one of the steps.
 func isPaused(client int, steps []*interleave.Step) bool {
 	for _, step := range slices.Backward(steps) {
-		if step.Move.Client == client && step.Move.Kind != move.Arrive {
-			return step.Move.Kind == move.Expire
+		if step.Move.Client == client && step.Move.Kind != interleave.Arrive {
+			return step.Move.Kind == interleave.Expire
 		}
 	}
 	return false

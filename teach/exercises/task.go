@@ -11,7 +11,6 @@ import (
 	"github.com/castaway-kv/castaway/internal/syntax"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/teach/internal/interleave"
-	"github.com/castaway-kv/castaway/teach/internal/move"
 )
 
 //go:embed *.task
@@ -41,7 +40,7 @@ type Task struct {
 
 	source string
 	// offered lists the faults that have a button.
-	offered                   []move.Kind
+	offered                   []interleave.MoveKind
 	model                     *interleave.Task
 	drawnKeys                 []drawnKey
 	caption, happy, narration interleave.Phrase

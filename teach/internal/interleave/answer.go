@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/internal/syntax"
 )
 
@@ -68,10 +69,7 @@ func (t *Task) Fill(answer *Answer) (*Task, []Mistake, error) {
 		program := slices.Clone(filled.Clients[i].Program)
 		for j := range program {
 			if s := &program[j]; s.Blank != "" {
-				txn := txns[t.blankIndex(s.Blank)]
-				s.compares = txn.compares
-				s.success = txn.success
-				s.failure = txn.failure
+				s.transaction = txns[t.blankIndex(s.Blank)]
 			}
 		}
 		filled.Clients[i].Program = program
@@ -104,10 +102,7 @@ func (t *Task) optionsOf(answer *Answer) ([]*Option, error) {
 		if !answer.needs(c) {
 			continue
 		}
-		var labels []string
-		for _, o := range c.Options {
-			labels = append(labels, o.Label)
-		}
+		labels := lists.Map(c.Options, func(o *Option) string { return o.Label })
 		if i >= len(answer.Picks) || !slices.Contains(labels, answer.Picks[i]) {
 			return nil, fmt.Errorf(`the answer leaves a choice open: add a line "choose %s" that ends in one of %q`,
 				c.Prompt, labels)
@@ -118,7 +113,7 @@ func (t *Task) optionsOf(answer *Answer) ([]*Option, error) {
 }
 
 // compileBlanks returns a transaction for each of t.Blanks.
-func (t *Task) compileBlanks(lines []Line) (txns []Statement, mistakes []Mistake) {
+func (t *Task) compileBlanks(lines []Line) (txns []transaction, mistakes []Mistake) {
 	count := 0
 	for i, line := range lines {
 		if line.Text != "" {
@@ -133,7 +128,7 @@ func (t *Task) compileBlanks(lines []Line) (txns []Statement, mistakes []Mistake
 		}
 	}
 
-	txns = make([]Statement, len(t.Blanks))
+	txns = make([]transaction, len(t.Blanks))
 	// Compile part by part, because compares must precede the branches, whatever the order of the answer.
 	for _, part := range txnParts {
 		for i, line := range lines {
@@ -150,7 +145,7 @@ func (t *Task) compileBlanks(lines []Line) (txns []Statement, mistakes []Mistake
 }
 
 // fillLine checks a line of an answer, and adds it to the transaction s. part is if, then or else.
-func (t *Task) fillLine(s *Statement, part, text string) error {
+func (t *Task) fillLine(s *transaction, part, text string) error {
 	if err := checkLine(text); err != nil {
 		return err
 	}
@@ -280,8 +275,8 @@ func (t *Task) parsePick(picks []string, sentence string, isTyped bool) error {
 func (t *Task) UnmarkedVariables() (names []string) {
 	var written, given []string
 	for _, c := range t.Clients {
-		for i := range c.Program {
-			if s := &c.Program[i]; s.Blank != "" {
+		for _, s := range c.Program {
+			if s.Blank != "" {
 				written = append(written, s.literalNames()...)
 			} else {
 				given = append(given, s.literalNames()...)

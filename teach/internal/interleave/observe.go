@@ -9,25 +9,21 @@ import (
 
 	"github.com/castaway-kv/castaway/internal/syntax"
 	"github.com/castaway-kv/castaway/kv"
-	"github.com/castaway-kv/castaway/teach/internal/move"
+	"github.com/castaway-kv/castaway/kv/mvcc"
 )
 
 // stepFacts are the names by which a rule refers to a step. SUCCESS and FAILURE describe what the store did, even if
 // the client never finds out.
-var stepFacts = map[string]func(scope) bool{
-	"SUCCESS":  func(s scope) bool { return s.step.outcome() == succeeded },
-	"FAILURE":  func(s scope) bool { return s.step.Failed() },
-	"ERROR":    func(s scope) bool { return s.step.Err != nil },
-	"TIMEOUT":  func(s scope) bool { return s.step.Move.Kind.TimesOut() },
-	"late":     func(s scope) bool { return s.step.Move.Kind == move.Arrive },
-	"expired":  func(s scope) bool { return s.step.Move.Kind == move.Expire },
-	"finished": func(s scope) bool { return len(s.state.Moves()) == 0 },
-}
-
-// stepNumbers are the numbers that a rule can refer to by name. The statement of an expiry or a crash is 0.
-var stepNumbers = map[string]func(scope) int64{
-	"revision":  func(s scope) int64 { return int64(s.state.Store().Revision()) },
-	"statement": func(s scope) int64 { return int64(s.step.Statement + 1) },
+var stepFacts = map[string]func(scope) string{
+	"SUCCESS":   func(s scope) string { return formatBool(s.step.outcome() == succeeded) },
+	"FAILURE":   func(s scope) string { return formatBool(s.step.Failed()) },
+	"ERROR":     func(s scope) string { return formatBool(s.step.Err != nil) },
+	"TIMEOUT":   func(s scope) string { return formatBool(s.step.Move.Kind.TimesOut()) },
+	"late":      func(s scope) string { return formatBool(s.step.Move.Kind == Arrive) },
+	"expired":   func(s scope) string { return formatBool(s.step.Move.Kind == Expire) },
+	"finished":  func(s scope) string { return formatBool(len(s.state.Moves()) == 0) },
+	"revision":  func(s scope) string { return formatNumber(s.state.Store().Revision()) },
+	"statement": func(s scope) string { return formatNumber(s.step.Statement + 1) }, // 0 for an expiry or a crash
 }
 
 // clientFacts are the fields of a client besides its variables and counters.
@@ -81,12 +77,18 @@ func (s *Step) overlooked(key string) string {
 		if _, err := store.Apply(kv.PutRequest{Key: key, Value: value}); err != nil {
 			return ""
 		}
-		response, _ := store.Apply(kv.TxnRequest{Compare: txn.Compare})
-		if r, _ := response.(kv.TxnResponse); r.Succeeded {
+		if allHold(store, txn.Compare...) {
 			return value
 		}
 	}
 	return ""
+}
+
+// allHold reports whether a transaction with these compares succeeds in store.
+func allHold(store *mvcc.Store, compares ...kv.Compare) bool {
+	response, _ := store.Apply(kv.TxnRequest{Compare: compares})
+	txn, _ := response.(kv.TxnResponse)
+	return txn.Succeeded
 }
 
 // reads reports whether the step obtained the current value of a key.
@@ -103,7 +105,7 @@ func (s *Step) reads(key string) bool {
 
 // isReserved reports whether a name has a meaning of its own in expressions or programs.
 func isReserved(name string) bool {
-	return stepFacts[name] != nil || stepNumbers[name] != nil || clientFacts[name] != nil ||
+	return stepFacts[name] != nil || clientFacts[name] != nil ||
 		slices.Contains(builtInVariables, name) || slices.Contains([]string{"and", "or", "not", "when", "stop"}, name)
 }
 
@@ -120,9 +122,7 @@ func (p *exprParser) observation(name string) (*Expr, error) {
 		field, err := p.clientField(p.Name())
 		return &Expr{eval: func(s scope) string { return field(s.state, client) }}, err
 	case stepFacts[name] != nil:
-		return predicate(stepFacts[name]), nil
-	case stepNumbers[name] != nil:
-		return &Expr{eval: func(s scope) string { return formatNumber(stepNumbers[name](s)) }}, nil
+		return &Expr{eval: stepFacts[name]}, nil
 	default:
 		field, err := p.clientField(name)
 		return &Expr{eval: func(s scope) string { return field(s.state, s.step.Move.Client) }}, err
@@ -141,8 +141,7 @@ func (p *exprParser) clientField(name string) (func(s *State, client int) string
 		return fact, nil
 	}
 
-	names := slices.Concat(p.task.Variables, slices.Sorted(maps.Keys(stepFacts)),
-		slices.Sorted(maps.Keys(stepNumbers)), slices.Sorted(maps.Keys(clientFacts)))
+	names := slices.Concat(p.task.Variables, slices.Sorted(maps.Keys(stepFacts)), slices.Sorted(maps.Keys(clientFacts)))
 	for _, c := range p.task.counters {
 		names = append(names, c.name)
 	}

@@ -20,10 +20,15 @@ type Statement struct {
 	// Label says in words what the statement does.
 	Label Phrase
 
+	transaction
+	decisions []decision
+}
+
+// transaction is what a statement sends.
+type transaction struct {
 	compares []comparePattern
 	// success holds the operations of the then branch, or the request of a statement that is not a transaction.
 	success, failure []operation
-	decisions        []decision
 }
 
 // StatementKind says what a statement does.
@@ -239,12 +244,12 @@ func (t *Task) compileLine(s *Statement, text string, length int) error {
 		}
 		return nil
 	default:
-		return t.compileTxnLine(s, word, rest)
+		return t.compileTxnLine(&s.transaction, word, rest)
 	}
 }
 
 // compileTxnLine adds a compare or an operation to the transaction s. part is if, and, then or else.
-func (t *Task) compileTxnLine(s *Statement, part, text string) error {
+func (t *Task) compileTxnLine(s *transaction, part, text string) error {
 	if part == "if" || part == "and" {
 		if len(s.success)+len(s.failure) > 0 {
 			return errors.New(`compares come before the branches: for a second request, repeat "then" or "else"`)

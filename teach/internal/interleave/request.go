@@ -150,9 +150,10 @@ func (t *Task) parseOperation(text string, commands []string) (op operation, err
 	names, text := cutTargets(text)
 	for _, name := range names {
 		// The name _ is never declared, so its index is -1, which skips the field.
-		op.targets = append(op.targets, slices.Index(t.Variables, name))
+		variable := slices.Index(t.Variables, name)
+		op.targets = append(op.targets, variable)
 		if name == revisionVariable {
-			op.revisionTarget = slices.Index(t.Variables, name)
+			op.revisionTarget = variable
 		}
 	}
 

@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"github.com/castaway-kv/castaway/kv"
-	"github.com/castaway-kv/castaway/teach/internal/move"
 )
 
 // Limits of a search. They count states and bytes, not seconds, so that a verdict is the same everywhere.
@@ -126,16 +125,9 @@ func (s *Search) observeConstants(step *Step) {
 
 	for i, pattern := range step.statement().compares {
 		if pattern.hasConstant() && !s.constants[pattern.source] {
-			s.constants[pattern.source] = step.Failed() && !step.Before.holds(txn.Compare[i])
+			s.constants[pattern.source] = step.Failed() && !allHold(step.Before.Store().Clone(), txn.Compare[i])
 		}
 	}
-}
-
-// holds reports whether a compare is true in s.
-func (s *State) holds(c kv.Compare) bool {
-	response, _ := s.Store().Clone().Apply(kv.TxnRequest{Compare: []kv.Compare{c}})
-	txn, _ := response.(kv.TxnResponse)
-	return txn.Succeeded
 }
 
 // UntestedCompare returns the text of a compare that has a constant and was true throughout all searches, or "". A task
@@ -220,7 +212,7 @@ func (s *Search) Schedules() (total, failing int64) {
 }
 
 // Tried reports whether some schedule has a move of this kind.
-func (s *Search) Tried(kind move.Kind) bool { return s.tried&(1<<kind) != 0 }
+func (s *Search) Tried(kind MoveKind) bool { return s.tried&(1<<kind) != 0 }
 
 // Ran reports whether some schedule sends the transaction of a blank.
 func (s *Search) Ran(blank string) bool { return s.ran[blank] }

@@ -57,8 +57,13 @@ func (t *Task) revisionsToSkip(v *Variant) kv.Revision {
 	const maxPower = 1e14 // toNumber accepts 15 digits
 
 	highest := int64(1)
-	for _, c := range t.compares() {
-		highest = max(highest, c.Number)
+	for _, client := range t.Clients {
+		for _, s := range client.Program {
+			for _, pattern := range s.compares {
+				c, _ := pattern.expand(t.sampleVars()) // parseCompare has done the same
+				highest = max(highest, c.Number)
+			}
+		}
 	}
 	// A new store is at revision 1.
 	power := int64(100)

@@ -106,8 +106,7 @@ func (s *State) Get(key string) kv.KeyValue {
 }
 
 func (s *State) withPrefix(prefix string) []kv.KeyValue {
-	lacksPrefix := func(p kv.KeyValue) bool { return !strings.HasPrefix(p.Key, prefix) }
-	return lists.Without(s.pairs, lacksPrefix)
+	return lists.Filter(s.pairs, func(p kv.KeyValue) bool { return strings.HasPrefix(p.Key, prefix) })
 }
 
 // Writer returns the name of the client that caused a revision, or "" if none did.

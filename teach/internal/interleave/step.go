@@ -6,17 +6,40 @@ import (
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/watch"
-	"github.com/castaway-kv/castaway/teach/internal/move"
 )
 
 // Move is one thing that can happen next.
 type Move struct {
 	// Client is an index into Task.Clients.
 	Client int
-	Kind   move.Kind
+	Kind   MoveKind
 	// Delayed is an index into State.Delayed, if Kind is Arrive.
 	Delayed int
 }
+
+// MoveKind says what happens to a client.
+type MoveKind uint8
+
+// The kinds of moves. With the three that lose or delay a request, the client times out, and can't tell them apart.
+const (
+	// Serve: the store executes the client's next request, and the client gets the response.
+	Serve MoveKind = iota
+	// LoseResponse: the store executes the request, but the response is lost.
+	LoseResponse
+	// LoseRequest: the request never reaches the store.
+	LoseRequest
+	// Delay: the request stays in the network, until a move of the kind Arrive.
+	Delay
+	// Arrive: the store executes a delayed request. Nobody waits for the response.
+	Arrive
+	// Expire: the client's lease expires. The client does not notice.
+	Expire
+	// Crash: the client stops forever, between two requests.
+	Crash
+)
+
+// TimesOut reports whether the client gets no response.
+func (k MoveKind) TimesOut() bool { return k == LoseResponse || k == LoseRequest || k == Delay }
 
 // Step is the record of a move.
 type Step struct {
@@ -62,7 +85,7 @@ func (s *Step) statement() *Statement {
 
 // scope returns what a rule sees. The variables of a late request are those that it was sent with.
 func (s *Step) scope() scope {
-	if s.Move.Kind == move.Arrive {
+	if s.Move.Kind == Arrive {
 		return scope{s.sentWith, s, s.After}
 	}
 	return scope{s.After.Clients[s.Move.Client].Vars, s, s.After}
@@ -75,7 +98,7 @@ func (s *Step) outcome() outcome {
 	case s.Err != nil:
 		return rejected
 	// The request has not reached the store, or the step is an expiry, which no client requested.
-	case (s.Response == nil && s.Watch == nil) || s.Move.Kind == move.Expire:
+	case (s.Response == nil && s.Watch == nil) || s.Move.Kind == Expire:
 		return noOutcome
 	case isTxn && !txn.Succeeded:
 		return failed
@@ -115,7 +138,7 @@ func (s *State) Moves() (moves []Move) {
 		allows := func(when *Expr) bool { return when != nil && isTrue(when.eval(scope{vars: s.Clients[i].Vars})) }
 		if allows(t.expireWhen) {
 			if _, exists := s.lease(i); exists {
-				moves = append(moves, Move{Client: i, Kind: move.Expire})
+				moves = append(moves, Move{Client: i, Kind: Expire})
 			}
 		}
 
@@ -124,17 +147,16 @@ func (s *State) Moves() (moves []Move) {
 			// A request can time out only if the program has a TIMEOUT line for it.
 			mayTimeOut := s.timeouts < t.Timeouts && s.expects(i, timedOut)
 			if mayTimeOut && !t.Clients[i].Program[s.Clients[i].Next].isWatch() {
-				moves = append(moves,
-					Move{i, move.LoseResponse, 0}, Move{i, move.LoseRequest, 0}, Move{i, move.Delay, 0})
+				moves = append(moves, Move{i, LoseResponse, 0}, Move{i, LoseRequest, 0}, Move{i, Delay, 0})
 			}
 			if allows(t.crashWhen) {
-				moves = append(moves, Move{Client: i, Kind: move.Crash})
+				moves = append(moves, Move{Client: i, Kind: Crash})
 			}
 		}
 
 		for j, d := range s.Delayed {
 			if d.Client == i {
-				moves = append(moves, Move{i, move.Arrive, j})
+				moves = append(moves, Move{i, Arrive, j})
 			}
 		}
 	}
@@ -156,14 +178,14 @@ func (s *State) Apply(m Move) *Step {
 
 	c := &after.Clients[m.Client]
 	switch m.Kind {
-	case move.Crash:
+	case Crash:
 		c.Crashed = true
 		c.watch = nil
-	case move.Expire:
+	case Expire:
 		id, _ := s.lease(m.Client)
 		step.Request = kv.LeaseRevokeRequest{ID: id}
 		step.execute()
-	case move.Arrive:
+	case Arrive:
 		d := s.Delayed[m.Delayed]
 		after.Delayed = slices.Delete(slices.Clone(s.Delayed), m.Delayed, m.Delayed+1)
 		step.Statement = d.Statement
@@ -214,9 +236,9 @@ func (s *Step) send() *clause {
 	}
 	s.Request = request
 
-	if kind == move.Delay {
+	if kind == Delay {
 		s.After.Delayed = append(slices.Clip(s.After.Delayed), DelayedRequest{i, s.Statement, request, c.Vars})
-	} else if kind != move.LoseRequest {
+	} else if kind != LoseRequest {
 		s.execute()
 	}
 

@@ -10,7 +10,6 @@ import (
 	"github.com/castaway-kv/castaway/internal/syntax"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raftsim/etcdctl"
-	"github.com/castaway-kv/castaway/teach/internal/move"
 )
 
 // Limits on a task. They bound the cost of one step.
@@ -338,30 +337,17 @@ func (p *parser) parseInitialValues(words []syntax.Word) (initial []assignment, 
 }
 
 // Faults returns the kinds of faults that the task declares.
-func (t *Task) Faults() (kinds []move.Kind) {
+func (t *Task) Faults() (kinds []MoveKind) {
 	if t.crashWhen != nil {
-		kinds = append(kinds, move.Crash)
+		kinds = append(kinds, Crash)
 	}
 	if t.expireWhen != nil {
-		kinds = append(kinds, move.Expire)
+		kinds = append(kinds, Expire)
 	}
 	if t.Timeouts > 0 {
-		kinds = append(kinds, move.LoseRequest, move.LoseResponse, move.Delay)
+		kinds = append(kinds, LoseRequest, LoseResponse, Delay)
 	}
 	return kinds
-}
-
-// compares returns the compares of all programs, as they would be if every variable were 1.
-func (t *Task) compares() (compares []kv.Compare) {
-	for _, client := range t.Clients {
-		for _, s := range client.Program {
-			for _, pattern := range s.compares {
-				c, _ := pattern.expand(t.sampleVars()) // parseCompare has done the same
-				compares = append(compares, c)
-			}
-		}
-	}
-	return compares
 }
 
 // sampleVars returns a value for each variable that is valid wherever a variable may stand.
