@@ -40,6 +40,9 @@ var (
 	requests = []string{write, read}
 )
 
+// anyMoves is the pattern that every game fits.
+var anyMoves = slices.Repeat(pattern{slices.Concat(repairs, faults, requests, []string{ask, wait})}, maxMoves)
+
 // widerPatterns returns the patterns that a hint tries. The narrow ones come first, because a wide one can use up its
 // budget on short sequences.
 func widerPatterns(attack []move) []pattern {
@@ -81,38 +84,5 @@ func (steps pattern) after(p *position, m move) (rest pattern, ok bool) {
 
 // imitate returns the shortest quick win from start that fits a pattern, or nil.
 func (g *Game) imitate(start *position, steps pattern) []move {
-	type node struct {
-		position *position
-		rest     pattern
-	}
-	maxLength := len(start.moves) + max(maxQuickMoves, len(g.level.Attack))
-	limit := g.rests + imitationBudget
-	// maxRest has, for each position's key, the longest rest of the pattern with which that position was queued. Any
-	// element may be skipped, so a longer rest allows all that a shorter one does. A position is therefore queued again
-	// only with a longer rest.
-	maxRest := map[string]int{start.key(): len(steps)}
-
-	for queue := []node{{start, steps}}; len(queue) > 0 && g.rests < limit; queue = queue[1:] {
-		n := queue[0]
-		queue[0] = node{} // a world is large
-		isLast := len(n.position.moves)+1 == maxLength
-
-		for _, m := range n.position.offers() {
-			rest, fits := n.rest.after(n.position, m)
-			if !fits || (isLast && !m.isRequest()) { // only a request can win
-				continue
-			}
-
-			next := n.position.clone()
-			next.play(m)
-			if g.wins(next) {
-				return next.moves[len(start.moves):]
-			}
-			if key := next.key(); !isLast && len(rest) > maxRest[key] {
-				maxRest[key] = len(rest)
-				queue = append(queue, node{next, rest})
-			}
-		}
-	}
-	return nil
+	return g.search(start, steps, max(maxQuickMoves, len(g.level.Attack)), imitationBudget, g.wins)
 }

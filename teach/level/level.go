@@ -75,29 +75,7 @@ type Game struct {
 }
 
 // New runs the opening of l. It returns an error if l is invalid.
-func New(l Level) (*Game, error) {
-	g, err := newGame(l)
-	if err != nil {
-		return nil, err
-	}
-
-	g.variants = map[string]*Game{l.Scenario: g}
-	for _, text := range []string{l.Dare, l.Remedy} {
-		if g.variants[text] == nil {
-			variant := l
-			variant.Scenario = text
-			if g.variants[text], err = newGame(variant); err != nil {
-				return nil, err
-			}
-			g.variants[text].variants = g.variants
-		}
-	}
-
-	_, err = g.parseMoves(l.Attack)
-	return g, err
-}
-
-func newGame(l Level) (*Game, error) {
+func New(l Level) (g *Game, err error) {
 	known := []Feature{Cuts, Splits, Crashes, Reboots, Asks, Takeovers, ReadsAnywhere, NoRetry}
 	for _, f := range l.Features {
 		if !slices.Contains(known, f) {
@@ -105,11 +83,28 @@ func newGame(l Level) (*Game, error) {
 		}
 	}
 
+	variants := map[string]*Game{}
+	for _, text := range []string{l.Scenario, l.Dare, l.Remedy} {
+		if variants[text] == nil {
+			variant := l
+			variant.Scenario = text
+			if variants[text], err = newGame(variant, variants); err != nil {
+				return nil, err
+			}
+		}
+	}
+
+	g = variants[l.Scenario]
+	_, err = g.parseMoves(l.Attack)
+	return g, err
+}
+
+func newGame(l Level, variants map[string]*Game) (*Game, error) {
 	s, err := scenario.Parse(l.Scenario)
 	if err != nil {
 		return nil, err
 	}
-	g := &Game{level: l, config: s.Config()}
+	g := &Game{level: l, config: s.Config(), variants: variants}
 	for _, c := range l.Clients {
 		if !g.config.Scope().IsManual(c.Name) {
 			return nil, fmt.Errorf("the scenario has no manual client %s", c.Name)

@@ -9,7 +9,6 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim/state"
-	"github.com/castaway-kv/castaway/teach/raftplay"
 )
 
 // maxMoves limits a game, because moves can come from a link.
@@ -146,7 +145,7 @@ func (p *position) obstacle(m move) string {
 // nextRequest returns the request that c would send now, without its member.
 func (p *position) nextRequest(c Client) (m move, ok bool) {
 	for _, w := range c.Writes {
-		if op, _ := p.lastWrite(w); !raftplay.HasSucceeded(&op) {
+		if !p.isAcknowledged(w.Value) {
 			return move{verb: write, client: c.Name, value: w.Value}, true
 		}
 	}

@@ -215,7 +215,7 @@ func (p *position) noteLostSectors(id raft.ID) {
 
 func (p *position) playRequest(m move) {
 	// Under another rule, an earlier attempt may have succeeded. A client that has its OK does not retry.
-	if op, _ := p.lastWrite(Write{Value: m.value}); m.verb == write && raftplay.HasSucceeded(&op) {
+	if m.verb == write && p.isAcknowledged(m.value) {
 		p.say(m.client + " already got an OK for " + m.value + ", so this move is skipped.")
 		return
 	}
@@ -519,11 +519,13 @@ func (p *position) lastRequest(client string) (record.Op, bool) {
 	return lastOp(p.world, func(op *record.Op) bool { return op.Name == client })
 }
 
-func (p *position) lastWrite(w Write) (record.Op, bool) {
-	return lastOp(p.world, func(op *record.Op) bool {
+// isAcknowledged reports whether the latest attempt to write value has succeeded.
+func (p *position) isAcknowledged(value string) bool {
+	op, _ := lastOp(p.world, func(op *record.Op) bool {
 		put, _ := op.Request.(kv.PutRequest)
-		return put.Value == w.Value && raftplay.HasCard(op.Name)
+		return put.Value == value && raftplay.HasCard(op.Name)
 	})
+	return raftplay.HasSucceeded(&op)
 }
 
 func lastOp(w *raftsim.World, matches func(*record.Op) bool) (record.Op, bool) {

@@ -34,7 +34,7 @@ func (g *Game) hint(moves []move) *Hint {
 	}
 
 	p := g.after(moves)
-	win := g.search(p, maxMoves, wideBudget, g.wins)
+	win := g.search(p, anyMoves, maxMoves, wideBudget, g.wins)
 	for _, steps := range widerPatterns(attack) {
 		if win == nil {
 			win = g.imitate(p, steps)
@@ -74,7 +74,7 @@ func (p *position) describeWrite() string {
 	}
 
 	text := fmt.Sprintf("%s %s stored %s", english.List(holders), english.Plural(len(holders), "has", "have"), w.Value)
-	if op, _ := p.lastWrite(w); !raftplay.HasSucceeded(&op) {
+	if !p.isAcknowledged(w.Value) {
 		text += ", but " + c.Name + " hasn’t received an OK for it"
 	}
 	return text + "."
@@ -82,28 +82,38 @@ func (p *position) describeWrite() string {
 
 func (g *Game) wins(p *position) bool { return g.win(p) != nil }
 
-// search returns the shortest way from start to a goal, with up to depth moves. It returns nil if it finds none
-// within the budget.
-func (g *Game) search(start *position, depth, budget int, isGoal func(*position) bool) []move {
+// search returns the shortest way from start to a goal that fits a pattern and has up to depth moves. It returns nil if
+// it finds none within the budget.
+func (g *Game) search(start *position, steps pattern, depth, budget int, isGoal func(*position) bool) []move {
+	type node struct {
+		position *position
+		rest     pattern
+	}
 	limit := g.rests + budget
-	seen := map[string]bool{start.key(): true}
-	for queue := []*position{start}; len(queue) > 0 && g.rests < limit; queue = queue[1:] {
-		p := queue[0]
-		queue[0] = nil // a world is large
-		isLast := len(p.moves)+1-len(start.moves) == depth
+	// maxRest has, for each position's key, the longest rest of the pattern with which that position was queued. Any
+	// element may be skipped, so a longer rest allows all that a shorter one does. A position is therefore queued again
+	// only with a longer rest.
+	maxRest := map[string]int{start.key(): len(steps)}
 
-		for _, m := range p.offers() {
-			if isLast && !m.isRequest() { // only a request can win
+	for queue := []node{{start, steps}}; len(queue) > 0 && g.rests < limit; queue = queue[1:] {
+		n := queue[0]
+		queue[0] = node{} // a world is large
+		isLast := len(n.position.moves)+1 == len(start.moves)+depth
+
+		for _, m := range n.position.offers() {
+			rest, fits := n.rest.after(n.position, m)
+			if !fits || (isLast && !m.isRequest()) { // only a request can win
 				continue
 			}
-			next := p.clone()
+
+			next := n.position.clone()
 			next.play(m)
 			if isGoal(next) {
 				return next.moves[len(start.moves):]
 			}
-			if key := next.key(); !isLast && !seen[key] {
-				seen[key] = true
-				queue = append(queue, next)
+			if key := next.key(); !isLast && len(rest) > maxRest[key] {
+				maxRest[key] = len(rest)
+				queue = append(queue, node{next, rest})
 			}
 		}
 	}

@@ -202,7 +202,7 @@ func (p *position) deadEnd() string {
 	var served []Write
 	for _, c := range g.level.Clients {
 		for _, w := range c.Writes {
-			if op, _ := p.lastWrite(w); !raftplay.HasSucceeded(&op) {
+			if !p.isAcknowledged(w.Value) {
 				return ""
 			}
 			served = append(served, w)
