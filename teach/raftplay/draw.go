@@ -141,7 +141,7 @@ func (r *Recorder) remarks(v *raftsim.MemberView) (notes []string) {
 	if r.Shows(Commits) && v.Role == raft.Leader && endsWithOwnUncommitted {
 		// This is what the leader knows. A copy whose reply is still on its way does not count.
 		copies := r.countCopies(&v.State, v.Last.Index)
-		last, _ := r.world.Inspector().Entry(v.ID, v.Last.Index)
+		last := r.currentEntry(v.ID, v.Last.Index)
 		notes = append(notes, fmt.Sprintf("%s: %d of %d confirmed", FormatEntry(&last), copies, len(v.Members.Voters)))
 	}
 	return notes

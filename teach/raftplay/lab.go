@@ -234,7 +234,7 @@ func (r *Recorder) label(v *raftsim.MessageView, fate Fate) (m Message) {
 		m.To = nameEndpoint(v.To, v.Client)
 	}
 
-	if isBetweenMembers && fate == Lost && r.world.Replica(v.To) == nil {
+	if isBetweenMembers && fate == Lost && !r.isUp(v.To) {
 		m.Minor = true // the reader expects that a stopped member gets nothing
 	}
 	m.ID = v.ID

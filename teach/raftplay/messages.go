@@ -235,7 +235,7 @@ func (r *Recorder) describeAppend(f *flight, request *raft.AppendEntries) Messag
 		details = append(details, fmt.Sprint("committed: ", request.Commit))
 	}
 
-	prev, _ := r.world.Inspector().Entry(f.to.ID, request.Prev.Index)
+	prev := r.currentEntry(f.to.ID, request.Prev.Index)
 	isPrevCompacted := request.Prev.Index < f.to.First
 	matches := prev.Term == request.Prev.Term || isPrevCompacted
 	hasArrived := f.fate == delivered && request.Term >= f.to.Term // the receiver rejects an older term

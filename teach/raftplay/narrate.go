@@ -178,18 +178,20 @@ func (r *Recorder) rememberState() {
 	// such as a crash may change any member.
 	isLandmark := func(e trace.Event) bool { return e.Client == "" && e.IsLandmark() }
 	id := r.world.Inspector().LastStepped()
-	isRunning := id != 0 && r.world.Replica(id) != nil
-	if isRunning && !slices.ContainsFunc(r.world.Events(), isLandmark) {
+	if id != 0 && r.isUp(id) && !slices.ContainsFunc(r.world.Events(), isLandmark) {
 		r.before[id] = raftsim.MemberView{State: r.state(id), Up: true}
 		return
 	}
 	for _, id := range r.world.MemberIDs() {
-		if r.before[id].Up && r.world.Replica(id) == nil {
+		if r.before[id].Up && !r.isUp(id) {
 			r.beforeCrash[id] = r.before[id]
 		}
 		r.before[id] = r.world.Member(id)
 	}
 }
+
+// isUp reports whether a member is running after this step.
+func (r *Recorder) isUp(id raft.ID) bool { return r.world.Replica(id) != nil }
 
 // state returns the Raft state of a member after this step.
 func (r *Recorder) state(id raft.ID) raft.State {
@@ -276,7 +278,7 @@ func (r *Recorder) describeMessage(e *trace.Event) {
 
 	// A reaction is explained by comparing the receiver's state before and after the step. That works only if the
 	// receiver still runs, and this is the step's only delivery. A member that resumes handles many in one step.
-	canExplain := e.Kind == trace.MessageDelivered && r.delivery() == e && r.world.Replica(e.Peer) != nil
+	canExplain := e.Kind == trace.MessageDelivered && r.delivery() == e && r.isUp(e.Peer)
 	switch m := e.Message.(type) {
 	case *raft.RequestVote:
 		if canExplain && r.Shows(Elections) {

@@ -193,7 +193,7 @@ func (r *Recorder) describeLosers(winner raft.ID, term raft.Term) {
 	reason := fmt.Sprintf(" in term %d too, but each member votes only once per term, and most have chosen %s",
 		term, raft.Name(winner))
 	for _, id := range r.candidates {
-		if r.world.Replica(id) != nil && r.state(id).Role == raft.Candidate && r.state(id).Term == term {
+		if r.isUp(id) && !r.isOver(attempt{candidate: id, term: term}) {
 			r.addAbout(id, "has asked for votes"+reason, "have asked for votes"+reason).tag.kind = aftermath
 		}
 	}
@@ -214,7 +214,7 @@ func (r *Recorder) foldElections() {
 // describeRivals says why other members are still leaders although this turn has elected one: they have not heard of
 // that election, or a wrong rule has let them win the same term.
 func (r *Recorder) describeRivals() {
-	leads := func(id raft.ID) bool { return r.world.Replica(id) != nil && r.state(id).Role == raft.Leader }
+	leads := func(id raft.ID) bool { return r.isUp(id) && r.state(id).Role == raft.Leader }
 	if r.SummarizesReplication || r.winner == 0 || !leads(r.winner) {
 		return
 	}

@@ -49,6 +49,12 @@ func decode(e *raft.Entry) (request kv.Request, op int) {
 	return in.Request, raftsim.OpOfTicket(in.Ticket)
 }
 
+// currentEntry returns the entry that a member has at index i after this step, or the zero entry if it has none.
+func (r *Recorder) currentEntry(id raft.ID, i raft.Index) raft.Entry {
+	e, _ := r.world.Inspector().Entry(id, i)
+	return e
+}
+
 // entry returns the entry that a member has at index i according to r.logs. That is its log before this step, until
 // describeLog updates it.
 func (r *Recorder) entry(id raft.ID, i raft.Index) (raft.Entry, bool) {
@@ -88,7 +94,7 @@ func (r *Recorder) updateLog(m *raft.State) (removed, added []raft.Entry) {
 	next := max(1, m.First)
 	for ; same > 0; same-- {
 		next = log[same-1].Index
-		if e, _ := r.world.Inspector().Entry(m.ID, next); e == log[same-1] {
+		if r.currentEntry(m.ID, next) == log[same-1] {
 			next++
 			break
 		}
@@ -143,7 +149,7 @@ func (r *Recorder) describeFollowerLog(id raft.ID, m *raft.State, removed, added
 		stored = formatEntries(added)
 	}
 
-	isRunning := r.world.Replica(id) != nil && r.before[id].Up // false if it has crashed or started in this step
+	isRunning := r.isUp(id) && r.before[id].Up // false if it has crashed or started in this step
 	isCatchingUp := len(added) > 0 && added[0].Index <= min(r.commitAtStart, m.Commit) && m.Leader != 0
 	switch {
 	case !isRunning && erased != "" && removed[0].Index > r.before[id].Durable:
@@ -247,7 +253,7 @@ func (r *Recorder) describeLogCheck(follower, leader raft.ID, m *raft.AppendEntr
 
 	// A wrong rule may also keep an entry that conflicts with one in m. Report the first that is not reported yet.
 	for _, e := range m.Entries {
-		kept, _ := r.world.Inspector().Entry(follower, e.Index)
+		kept := r.currentEntry(follower, e.Index)
 		hasOtherEntry := kept.Index != 0 && kept.Data != e.Data
 		if !hasOtherEntry || !r.said.isNews("differs", follower, e.Position()) {
 			continue
@@ -267,7 +273,7 @@ func (r *Recorder) describeSurplus(follower, leader raft.ID) {
 	theirs := r.state(leader)
 	var surplus []raft.Entry
 	for i := theirs.Last.Index + 1; i <= own.Last.Index; i++ {
-		if e, _ := r.world.Inspector().Entry(follower, i); e.Term < theirs.Term {
+		if e := r.currentEntry(follower, i); e.Term < theirs.Term {
 			surplus = append(surplus, e)
 		}
 	}
@@ -315,7 +321,7 @@ func (r *Recorder) describeRejection(follower, leader raft.ID, m *raft.AppendEnt
 // describeLoss says what a running follower misses because m was dropped: the entries that it lacks, and a commit.
 // It reports each only once, although the leader repeats m.
 func (r *Recorder) describeLoss(follower, leader raft.ID, m *raft.AppendEntries) {
-	if r.world.Replica(follower) == nil || !r.Shows(Leaders) {
+	if !r.isUp(follower) || !r.Shows(Leaders) {
 		return
 	}
 
@@ -373,7 +379,7 @@ func (r *Recorder) describeApplied(e *trace.Event) {
 		return
 	}
 
-	own, _ := r.world.Inspector().Entry(e.Member, e.Index)
+	own := r.currentEntry(e.Member, e.Index)
 	theirs, ok := r.entry(m.Leader, e.Index)
 	differsFromLeader := ok && theirs.Data != own.Data
 	if value := r.listEntries([]raft.Entry{own}); differsFromLeader && value != "" {
@@ -386,13 +392,13 @@ func (r *Recorder) describeApplied(e *trace.Event) {
 func (r *Recorder) describeCommittedEntries(m *raft.State) {
 	var entries []raft.Entry
 	for i := r.before[m.ID].Commit + 1; i <= m.Commit; i++ {
-		if own, _ := r.world.Inspector().Entry(m.ID, i); r.needsCommitSentence(m, &own) {
+		if own := r.currentEntry(m.ID, i); r.needsCommitSentence(m, &own) {
 			entries = append(entries, own)
 		}
 	}
 
 	// A client that retries a write leaves two entries with the same name. Committing the later one commits both.
-	last, _ := r.world.Inspector().Entry(m.ID, m.Commit)
+	last := r.currentEntry(m.ID, m.Commit)
 	isRetried := len(entries) == 1 && entries[0] != last && FormatEntry(&entries[0]) == FormatEntry(&last)
 
 	switch names := r.listEntries(entries); {
@@ -426,7 +432,7 @@ func (r *Recorder) needsCommitSentence(m *raft.State, e *raft.Entry) bool {
 		return ((isInherited && !wasKnown) || !r.SummarizesReplication) && r.isCommitNews(m.ID, e.Index)
 	}
 
-	theirs, _ := r.world.Inspector().Entry(m.Leader, e.Index)
+	theirs := r.currentEntry(m.Leader, e.Index)
 	hasCaughtUp := slices.ContainsFunc(r.sentences, func(s sentence) bool { return s.tag == tag{catchUp, int(m.ID)} })
 	isLate := e.Index <= r.commitAtStart && r.winner == 0 && !hasCaughtUp
 	return e.Data == theirs.Data && (isLate || !r.SummarizesReplication) // describeApplied reports a difference

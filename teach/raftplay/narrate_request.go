@@ -88,7 +88,7 @@ func (r *Recorder) describeOperation(e *trace.Event) {
 	switch e.Kind {
 	case trace.OpArrived:
 		waiting.hasArrived = true
-		if _, isRead := op.Request.(kv.RangeRequest); isRead && r.world.Replica(e.Member) != nil {
+		if _, isRead := op.Request.(kv.RangeRequest); isRead && r.isUp(e.Member) {
 			r.describeRead(waiting, &op)
 		}
 	case trace.OpCompleted, trace.OpRefused, trace.OpUnknown:
@@ -183,7 +183,7 @@ func (r *Recorder) describeEnd(e *trace.Event, x *waitingRequest, op *record.Op)
 	client := DisplayName(op.Name)
 	member := raft.Name(op.Member)
 	isWrite := !replica.IsRead(op.Request)
-	switch isUp := r.world.Replica(op.Member) != nil; {
+	switch isUp := r.isUp(op.Member); {
 	case e.Kind == trace.OpCompleted:
 		r.describeResponse(e, x, op)
 	case e.Kind == trace.OpRefused:
@@ -216,12 +216,13 @@ func (r *Recorder) describeUnknown(x *waitingRequest, op *record.Op) {
 		r.Say(reason + ".")
 	}
 
-	text := client + " loses the connection to " + raft.Name(op.Member)
+	verb := " loses the connection to "
 	if op.Cause == trace.CauseTimeout {
-		text = client + " gives up waiting for " + raft.Name(op.Member)
+		verb = " gives up waiting for "
 	} else if r.isDisconnecting() {
-		text = client + " stops waiting for " + raft.Name(op.Member)
+		verb = " stops waiting for "
 	}
+	text := client + verb + raft.Name(op.Member)
 	r.outcome = client + " got no response."
 	if !replica.IsRead(op.Request) {
 		text += " and can’t tell whether " + r.nameWrite(op.Request) + " will take effect"
@@ -246,7 +247,7 @@ func (r *Recorder) formatRefusal(op *record.Op) string {
 	switch lacksLeader := isNotLeader || errors.Is(op.Err, kv.ErrNoLeader); {
 	case errors.Is(op.Err, raftsim.ErrConnectionRefused):
 		return fmt.Sprintf("%s was down, so %s couldn’t connect.", member, client) // it may have restarted since
-	case isNotLeader && redirect.Leader != 0 && r.world.Replica(redirect.Leader) == nil:
+	case isNotLeader && redirect.Leader != 0 && !r.isUp(redirect.Leader):
 		return fmt.Sprintf("%s isn’t the leader, so it sends %s to %s, which is down.",
 			member, client, raft.Name(redirect.Leader))
 	case lacksLeader && !isNotLeader && r.TracksRequests:
@@ -330,11 +331,12 @@ func (r *Recorder) describeCommit(leader *raft.State, e *trace.Event) {
 func (r *Recorder) formatCommit(leader *raft.State, e *trace.Event, op *record.Op) string {
 	name := raft.Name(leader.ID)
 	value := r.nameWrite(op.Request)
-	copies := r.countCopies(leader, e.Index)
+	confirmed := r.ConfirmedVoters(leader, e.Index)
+	copies := len(confirmed)
 	voters := len(leader.Members.Voters)
-	last, _ := r.world.Inspector().Entry(leader.ID, leader.Commit)
+	last := r.currentEntry(leader.ID, leader.Commit)
 	_, isPut := op.Request.(kv.PutRequest)
-	isAlone := slices.Equal(r.ConfirmedVoters(leader, e.Index), []raft.ID{leader.ID})
+	isAlone := slices.Equal(confirmed, []raft.ID{leader.ID})
 	saysOK := isPut && e.Err == nil && op.Member == leader.ID
 
 	switch {

@@ -172,6 +172,6 @@ func (r *Recorder) reachableVoters(id raft.ID) []raft.ID {
 // directions.
 func (r *Recorder) reaches(id, peer raft.ID) bool {
 	links := r.world.Inspector()
-	runs := r.world.Replica(peer) != nil && !r.world.Member(peer).Paused
+	runs := r.isUp(peer) && !r.world.Member(peer).Paused
 	return runs && !links.IsBlocked(id, peer) && !links.IsBlocked(peer, id)
 }

@@ -138,7 +138,7 @@ func (r *Recorder) describeResponse(e *trace.Event, x *waitingRequest, op *recor
 	client := DisplayName(op.Name)
 	member := raft.Name(op.Member)
 	r.lastSentence = e.Time
-	if r.TracksRequests && r.world.Replica(op.Member) == nil {
+	if r.TracksRequests && !r.isUp(op.Member) {
 		r.add("%s’s response was already on its way.", member)
 	}
 
@@ -148,21 +148,21 @@ func (r *Recorder) describeResponse(e *trace.Event, x *waitingRequest, op *recor
 	case kv.TxnResponse:
 		r.describeTxn(op, response)
 	case kv.DeleteRangeResponse:
-		r.add("%s has deleted %s.", client, english.Count(int(response.Deleted), "key")).tag.kind = routine
+		r.addRoutine("%s has deleted %s.", client, english.Count(int(response.Deleted), "key"))
 	case kv.LeaseGrantResponse:
-		r.add("%s gets a lease with a TTL of %d s.", client, response.TTL).tag.kind = routine
+		r.addRoutine("%s gets a lease with a TTL of %d s.", client, response.TTL)
 		r.outcome = client + "’s lease will expire unless it is renewed."
 	case kv.LeaseTimeToLiveResponse:
 		status := fmt.Sprintf("has %d s left", max(0, response.TTL))
 		if response.Granted == 0 {
 			status = "doesn’t exist"
 		}
-		r.add("%s tells %s that the lease %s.", member, client, status).tag.kind = routine
+		r.addRoutine("%s tells %s that the lease %s.", member, client, status)
 	case kv.CompactResponse:
 		r.add("Revisions before %d can no longer be read.", op.Request.(kv.CompactRequest).Revision)
 	default:
 		if !x.isCommitted && !r.OmitsFallbacks { // otherwise, the sentence about the commit is enough
-			r.add("%s acknowledges %s to %s.", member, r.nameWrite(op.Request), client).tag.kind = routine
+			r.addRoutine("%s acknowledges %s to %s.", member, r.nameWrite(op.Request), client)
 		}
 	}
 
@@ -172,7 +172,7 @@ func (r *Recorder) describeResponse(e *trace.Event, x *waitingRequest, op *recor
 	r.successes++
 	if r.successes > maxSuccesses {
 		r.sentences = slices.DeleteFunc(r.sentences, func(s sentence) bool { return s.tag.kind == routine })
-		r.add("%d requests have been answered.", r.successes).tag.kind = routine
+		r.addRoutine("%d requests have been answered.", r.successes)
 		r.outcome = ""
 	}
 }
@@ -194,17 +194,17 @@ func (r *Recorder) describeValues(op *record.Op, response kv.RangeResponse) {
 	switch {
 	case response.More && len(response.KVs) > 0:
 		text := "%s finds %d keys%s but sends %s only %d because of the limit."
-		r.add(text, member, response.Count, when, client, len(response.KVs)).tag.kind = routine
+		r.addRoutine(text, member, response.Count, when, client, len(response.KVs))
 	case !isSingleValue:
 		keys := english.Count(int(response.Count), "key")
-		r.add("%s finds %s for %s%s.", member, keys, client, when).tag.kind = routine
+		r.addRoutine("%s finds %s for %s%s.", member, keys, client, when)
 	case read == healthCheck && len(response.KVs) == 0:
 		r.addAbout(op.Member, "serves a read, so it counts as healthy", "serve a read, so they count as healthy")
 	case len(response.KVs) == 0:
-		r.add("%s tells %s that there is no %s%s.", member, client, Quote(read.Key), when).tag.kind = routine
+		r.addRoutine("%s tells %s that there is no %s%s.", member, client, Quote(read.Key), when)
 	default:
 		value := r.nameWrite(kv.PutRequest{Key: read.Key, Value: response.KVs[0].Value})
-		r.add("%s returns %s to %s%s.", member, value, client, when).tag.kind = routine
+		r.addRoutine("%s returns %s to %s%s.", member, value, client, when)
 		r.outcome = fmt.Sprintf("%s read %s.", client, value)
 	}
 
@@ -246,7 +246,7 @@ func (r *Recorder) describeCompare(member raft.ID, txn kv.TxnRequest, response k
 	switch {
 	case len(txn.Compare) == 0: // it always succeeds
 	case response.Succeeded:
-		r.add("%s.", withReason("The compare succeeds", reason)).tag.kind = routine
+		r.addRoutine("%s.", withReason("The compare succeeds", reason))
 	case kv.Wrote(response):
 		r.add("%s.", withReason("The compare fails, so the other branch runs", reason)).Tone = ToneVote
 	default:
@@ -382,9 +382,9 @@ func (r *Recorder) describeRevision(e *trace.Event) {
 		r.add("No key changes, so the store stays at revision %d.", revision)
 	case r.successes > 0: // the first request of this turn has shown how a commit works
 		r.withdraw(tag{routine, raftsim.OpOfTicket(e.N)})
-		r.add("Committing %s creates revision %d.", r.nameWrite(e.Request), revision).tag.kind = routine
+		r.addRoutine("Committing %s creates revision %d.", r.nameWrite(e.Request), revision)
 	default:
-		r.add("The store is now at revision %d.", revision).tag.kind = routine
+		r.addRoutine("The store is now at revision %d.", revision)
 	}
 }
 
@@ -396,7 +396,7 @@ func (r *Recorder) describeAttachments(e *trace.Event) {
 		case change.Kind == kv.EventDelete || change.KV.Lease == before:
 		case change.KV.Lease != 0:
 			text := "The key %s is now attached to lease %v and will expire with it."
-			r.add(text, key, change.KV.Lease).tag.kind = routine
+			r.addRoutine(text, key, change.KV.Lease)
 		default:
 			r.add("The put has no lease, so the key %s is detached from lease %v and will outlive it.", key, before)
 		}
@@ -579,6 +579,6 @@ func (r *Recorder) describeWatch(e *trace.Event) {
 		if len(response.Events) > 1 {
 			change = fmt.Sprint(len(response.Events), " changes up to ", change)
 		}
-		r.add("%s’s watch receives %s at revision %d.", client, change, last.KV.ModRevision).tag.kind = routine
+		r.addRoutine("%s’s watch receives %s at revision %d.", client, change, last.KV.ModRevision)
 	}
 }

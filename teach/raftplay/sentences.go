@@ -69,6 +69,9 @@ func (r *Recorder) add(format string, args ...any) *sentence {
 	return r.record(sentence{Text: fmt.Sprintf(format, args...)})
 }
 
+// addRoutine is like add for a sentence which says only that a request is going as usual.
+func (r *Recorder) addRoutine(format string, args ...any) { r.add(format, args...).tag.kind = routine }
+
 // addAbout is like add for a sentence about member id, given its predicate in both forms: "stores tea", "store tea".
 // Members with the same predicate will share a sentence: "S2 and S3 store tea."
 func (r *Recorder) addAbout(id raft.ID, singular, plural string) *sentence {
