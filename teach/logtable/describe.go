@@ -182,7 +182,7 @@ func (s *Solution) DescribeEntry(c Cell) Statement {
 		if !s.IsWinner(rival) {
 			why = Name(rival) + " lacks it and can win a later election."
 		}
-		if len(holders) >= majorityOf(len(s.Logs)) {
+		if len(holders) >= s.Majority() {
 			why = fmt.Sprintf("%d of %d members store it, but %s", len(holders), len(s.Logs), why)
 		}
 		return Statement{name + " can still be lost.", why}
@@ -229,7 +229,7 @@ func (s *Solution) describeFutureOfEntry(member int, cell Cell) (title, introduc
 
 	if !s.IsWinner(member) {
 		introduction += " " + Name(member) + " lacks it and can’t win now, but " + olderLogs
-	} else if copies >= majorityOf(len(s.Logs)) {
+	} else if copies >= s.Majority() {
 		introduction += " That is a majority, but " + Name(member) + " has a newer log than some of them and gets " +
 			"their votes. This is why a leader counts copies only for entries from its own term."
 	}
@@ -257,30 +257,31 @@ func (s *Solution) WhyTermsAreSkipped() string {
 // Voters returns the members that can vote for the leader of s, given the logs before it.
 func (s Step) Voters(before []Log) []int { return votersFor(before, before[s.Leader]) }
 
+// receivers returns the followers that get any entry in s, given the logs before it.
+func (s Step) receivers(before []Log) (followers []int) {
+	for m, l := range s.Logs {
+		if m != s.Leader && l != before[m] {
+			followers = append(followers, m)
+		}
+	}
+	return followers
+}
+
 // Describe says what happens in s, given the logs before it: who wins and what it writes, which followers get entries,
 // and whose entries are overwritten.
 func (s Step) Describe(before []Log) string {
 	sentences := []string{s.describeLeader(before)}
+	receivers := s.receivers(before)
 
 	// Followers that end with the same prefix of the leader's log share a sentence, the longest prefix first.
 	for length := len(s.Logs[s.Leader]); length > 0; length-- {
-		var followers []int
-		for m, l := range s.Logs {
-			if m != s.Leader && l != before[m] && len(l) == length {
-				followers = append(followers, m)
-			}
-		}
+		followers := lists.Filter(receivers, func(m int) bool { return len(s.Logs[m]) == length })
 		if len(followers) > 0 {
 			sentences = append(sentences, s.describeCopies(followers))
 		}
 	}
 
-	var overwritten []int
-	for m, l := range s.Logs {
-		if !l.has(before[m]) {
-			overwritten = append(overwritten, m)
-		}
-	}
+	overwritten := lists.Without(receivers, func(m int) bool { return s.Logs[m].has(before[m]) })
 	if len(overwritten) > 0 {
 		sentences = append(sentences, "That overwrites entries at "+listMembers(overwritten)+".")
 	}

@@ -1,7 +1,6 @@
 package logtable
 
 import (
-	"iter"
 	"slices"
 
 	"github.com/castaway-kv/castaway/internal/lists"
@@ -59,7 +58,7 @@ func explainFailedSearch(t *Table, term int) *Reason {
 
 // findLostElection returns a reason for the first election in which the given refusals leave no majority, or nil.
 func (t *Table) findLostElection(kind ReasonKind, refusalsIn func(term int) []Refusal) *Reason {
-	for term := range t.termsLostAsDrawn() {
+	for _, term := range t.termsLostAsDrawn() {
 		if refusals := refusalsIn(term); len(t.Logs)-countVotes(refusals) < t.Majority() {
 			return t.newElectionReason(kind, term, refusals)
 		}
@@ -67,15 +66,14 @@ func (t *Table) findLostElection(kind ReasonKind, refusalsIn func(term int) []Re
 	return nil
 }
 
-// termsLostAsDrawn yields the terms for which isLostAsDrawn holds, in order.
-func (t *Table) termsLostAsDrawn() iter.Seq[int] {
-	return func(yield func(int) bool) {
-		for term, last := 1, max(lastTermOf(t.Logs), t.Term); term <= last; term++ {
-			if t.isLostAsDrawn(term) && !yield(term) {
-				return
-			}
+// termsLostAsDrawn returns the terms for which isLostAsDrawn holds, in order.
+func (t *Table) termsLostAsDrawn() (terms []int) {
+	for term, last := 1, max(lastTermOf(t.Logs), t.Term); term <= last; term++ {
+		if t.isLostAsDrawn(term) {
+			terms = append(terms, term)
 		}
 	}
+	return terms
 }
 
 // isLostAsDrawn reports whether the table shows a leader of term that would have lost if every member had received each
@@ -115,11 +113,8 @@ func (t *Table) possibleRefusals(term int) (refusals []Refusal) {
 			continue
 		}
 
-		var r Refusal
-		for _, twin := range membersWhere(logs, func(other Log) bool { return other == l }) {
-			r.Cells = append(r.Cells, Cell{twin, len(l) - 1})
-		}
-		refusals = append(refusals, r)
+		twins := membersWhere(logs, func(other Log) bool { return other == l })
+		refusals = append(refusals, Refusal{Cells: cellsIn(twins, l)})
 	}
 	return refusals
 }
@@ -148,7 +143,7 @@ func (t *Table) provenRefusals(term int) (refusals []Refusal) {
 		case t.endsBranch(entry, term):
 			refusals = append(refusals, Refusal{Cells: r.Cells, Votes: 1, proof: provesBySurvival})
 		case isSenderShown && senderLog == entry:
-			cells := lists.Map(membersAt(t.firstEntriesOf(sender)), func(m int) Cell { return Cell{m, len(entry) - 1} })
+			cells := cellsIn(membersAt(t.firstEntriesOf(sender)), entry)
 			refusals = append(refusals, Refusal{Cells: cells, Votes: 1, proof: provesByLeader, laterTerm: sender})
 		}
 	}

@@ -28,15 +28,10 @@ type hiddenStep struct {
 func (s *Solution) hiddenSteps() (steps []hiddenStep) {
 	before := make([]Log, len(s.Logs))
 	for _, step := range s.History {
-		h := hiddenStep{Step: step, lateCopies: s.lateCopiesIn(step, before)}
+		h := hiddenStep{Step: step, lateCopies: s.lateCopiesIn(step, before), followers: step.receivers(before)}
 		_, h.isShown = s.firstEntryOf(step.Term)
 		if own := step.Logs[step.Leader]; own != before[step.Leader] {
 			h.written = own
-		}
-		for m, l := range step.Logs {
-			if m != step.Leader && l != before[m] {
-				h.followers = append(h.followers, m)
-			}
 		}
 
 		if !h.isShown || len(h.lateCopies) > 0 {
@@ -65,7 +60,7 @@ func (s *Solution) lateCopiesIn(step Step, before []Log) (cells []Cell) {
 // wouldCostVote reports whether a member with the given log, which receives entry in term, could vote in one of the
 // termsLostAsDrawn only because it lacked that entry.
 func (s *Solution) wouldCostVote(entry, log Log, term int) bool {
-	for election := range s.termsLostAsDrawn() {
+	for _, election := range s.termsLostAsDrawn() {
 		candidate, _ := s.candidateOf(election)
 		isInBetween := entry.lastTerm() < election && election < term
 		if isInBetween && entry.isNewerThan(candidate) && !log.isNewerThan(candidate) {
@@ -78,7 +73,7 @@ func (s *Solution) wouldCostVote(entry, log Log, term int) bool {
 // describeSurprise explains why logs that look impossible can occur, or returns "" if they don't look impossible.
 func (s *Solution) describeSurprise() string {
 	var refusals []string
-	for term := range s.termsLostAsDrawn() {
+	for _, term := range s.termsLostAsDrawn() {
 		candidate, _ := s.candidateOf(term)
 		refusers := listMembers(refusersOf(s.logsBefore(term), candidate))
 		refusals = append(refusals, fmt.Sprintf("%s would have refused the leader of term %d", refusers, term))

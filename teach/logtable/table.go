@@ -52,8 +52,11 @@ func (t *Table) entryAt(c Cell) Log {
 }
 
 // cellsOf returns the cells of all copies of the given entry.
-func (t *Table) cellsOf(entry Log) []Cell {
-	return lists.Map(holdersOf(t.Logs, entry), func(m int) Cell { return Cell{m, len(entry) - 1} })
+func (t *Table) cellsOf(entry Log) []Cell { return cellsIn(holdersOf(t.Logs, entry), entry) }
+
+// cellsIn returns the cells in which the given members have an entry.
+func cellsIn(members []int, entry Log) []Cell {
+	return lists.Map(members, func(m int) Cell { return Cell{m, len(entry) - 1} })
 }
 
 // membersAt returns the member of each cell.

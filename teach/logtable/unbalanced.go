@@ -54,6 +54,6 @@ func hasDoomedEntry(s *Solution) bool {
 // entry must be safe, and hasLoser and needsOneElection must hold too.
 func isLikeFigure8(s *Solution) bool {
 	c, exists := s.commonestEntryAfterSafe()
-	isOnMajority := exists && len(s.CopiesOf(c)) >= majorityOf(len(s.Logs))
+	isOnMajority := exists && len(s.CopiesOf(c)) >= s.Majority()
 	return s.Safe != "" && isOnMajority && hasLoser(s) && needsOneElection(s)
 }
