@@ -30,6 +30,14 @@ type seededAssignment interface {
 	studentSeed(id string) (uint64, error)
 }
 
+// anySeed implements seededAssignment for a task that works with every seed.
+type anySeed struct{}
+
+func (anySeed) commonSeed() uint64 { return 1 }
+
+//nolint:unparam // required by seededAssignment
+func (anySeed) studentSeed(id string) (uint64, error) { return lessons.SeedFor(id), nil }
+
 // submission is everything readable that one student handed in.
 type submission struct {
 	intake.Submission

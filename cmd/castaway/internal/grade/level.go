@@ -13,6 +13,7 @@ import (
 
 // levelAssignment is the dare of a Raft lesson. A level makes no random choices, so its seed only labels the link.
 type levelAssignment struct {
+	anySeed
 	lesson string
 	game   *level.Game
 }
@@ -26,14 +27,10 @@ func openLevel(l *lessons.Lesson) (assignment, error) {
 		return nil, fmt.Errorf("lesson %s is guided, and has no moves to hand in: set another lesson", l.Name)
 	}
 	game, err := level.New(*dare)
-	return levelAssignment{l.Name, game}, err
+	return levelAssignment{lesson: l.Name, game: game}, err
 }
 
-func (levelAssignment) goals() int         { return 1 }
-func (levelAssignment) commonSeed() uint64 { return 1 }
-
-//nolint:unparam // required by seededAssignment
-func (levelAssignment) studentSeed(id string) (uint64, error) { return lessons.SeedFor(id), nil }
+func (levelAssignment) goals() int { return 1 }
 
 func (a levelAssignment) link(seed uint64) (page, fragment string, err error) {
 	return "lessons.html", fmt.Sprintf("#lessons/%s&homework=%d", a.lesson, seed), nil

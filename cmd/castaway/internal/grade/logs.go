@@ -6,18 +6,13 @@ import (
 
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/grade/intake"
 	"github.com/castaway-kv/castaway/raftsim/link"
-	"github.com/castaway-kv/castaway/teach/lessons"
 	"github.com/castaway-kv/castaway/teach/logtable"
 )
 
 // logsAssignment is a table of logs, which the seed selects. Its two goals are the winners and the safe entries.
-type logsAssignment struct{}
+type logsAssignment struct{ anySeed }
 
-func (logsAssignment) goals() int         { return 2 }
-func (logsAssignment) commonSeed() uint64 { return 1 }
-
-//nolint:unparam // required by seededAssignment
-func (logsAssignment) studentSeed(id string) (uint64, error) { return lessons.SeedFor(id), nil }
+func (logsAssignment) goals() int { return 2 }
 
 func (logsAssignment) link(seed uint64) (page, fragment string, err error) {
 	return "logs.html", fmt.Sprint("#logs/homework=", logtable.Seed{Number: seed, IsBalanced: true}), nil

@@ -16,7 +16,7 @@ func unwrap(word string) string {
 	for range maxWrappers {
 		before := word
 		word = html.UnescapeString(word)
-		word = decodeRedirect(word)
+		word = redirectPattern().ReplaceAllStringFunc(word, decodePercents)
 		word = proofpointV2().ReplaceAllStringFunc(word, decodeProofpointV2)
 		word = proofpointV3().ReplaceAllStringFunc(word, decodeProofpointV3)
 		if word == before {
@@ -29,10 +29,6 @@ func unwrap(word string) string {
 // redirectPattern matches the rest of a parameter from the point where it turns out to be a percent-encoded link.
 // Outlook's Safe Links, Google, and most other filters pass the link this way.
 var redirectPattern = LazyRegexp(`(?i)(https?%(25)*3A|%(25)*23|%(25)*26(homework|winners)%)[^&#"<>]*`)
-
-func decodeRedirect(word string) string {
-	return redirectPattern().ReplaceAllStringFunc(word, decodePercents)
-}
 
 var percentPattern = LazyRegexp(`%[[:xdigit:]]{2}`)
 
