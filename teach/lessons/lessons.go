@@ -52,11 +52,7 @@ func Find(name string) (*Lesson, error) {
 
 // All returns the lessons in their order.
 func All() ([]*Lesson, error) {
-	pages, err := fs.Glob(files, "en/*.md")
-	if err != nil {
-		return nil, err
-	}
-
+	pages, _ := fs.Glob(files, "en/*.md") // the pattern is valid
 	var list []*Lesson
 	for _, page := range pages {
 		l, err := readLesson(files, strings.TrimSuffix(page, ".md"))

@@ -6,7 +6,6 @@ import (
 
 	"github.com/castaway-kv/castaway/fuzz"
 	"github.com/castaway-kv/castaway/kv"
-	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
@@ -164,5 +163,5 @@ func isServed(w *raftsim.World) bool {
 		return false
 	}
 	op := w.Record().Op(w.Record().NumOps() - 1)
-	return op.Ended && op.Outcome == linearize.Completed
+	return raftplay.HasSucceeded(&op)
 }

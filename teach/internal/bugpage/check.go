@@ -17,9 +17,7 @@ import (
 // facts returns the state of the members and the clients, as short statements that a script can claim.
 func (r *replay) facts() (facts []string) {
 	for _, m := range r.members() {
-		for _, fact := range r.memberFacts(&m) {
-			facts = append(facts, m.Name+" "+fact)
-		}
+		facts = append(facts, r.memberFacts(&m)...)
 	}
 	for _, c := range r.clients() {
 		facts = append(facts, fmt.Sprintf("%s %s → %s", c.Name, c.Request, c.Response))
@@ -28,7 +26,7 @@ func (r *replay) facts() (facts []string) {
 }
 
 func (r *replay) memberFacts(m *display.Member) (facts []string) {
-	add := func(format string, args ...any) { facts = append(facts, fmt.Sprintf(format, args...)) }
+	add := func(format string, args ...any) { facts = append(facts, m.Name+" "+fmt.Sprintf(format, args...)) }
 	id := raft.ID(m.ID)
 	if m.Role == display.RoleDown {
 		add("down")

@@ -8,13 +8,13 @@ import (
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/watch"
-	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim/record"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/report/figure"
+	"github.com/castaway-kv/castaway/teach/raftplay"
 )
 
 // storeMarks returns, for each running member, the keys in its own store and the rate of its clock.
@@ -98,7 +98,7 @@ func (r *replay) rowsOf(op *record.Op) (rows []timedRow) {
 		last.Title = strings.TrimSpace(strings.TrimSuffix(last.Title, ":") + " at " + raft.Name(op.Member) + ":")
 	}
 
-	if !op.Ended || op.Outcome != linearize.Completed {
+	if !raftplay.HasSucceeded(op) {
 		last.Response, _ = formatResult(op)
 		last.Tone = figure.Unknown
 		return rows

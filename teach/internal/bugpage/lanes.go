@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/castaway-kv/castaway/kv"
-	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
@@ -17,6 +16,7 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/replica"
 	"github.com/castaway-kv/castaway/report/figure"
+	"github.com/castaway-kv/castaway/teach/raftplay"
 )
 
 func millis(t unit.Time) int64 { return int64(t / unit.Millisecond) }
@@ -253,7 +253,7 @@ func (r *replay) arrowOf(f *figure.Lanes, op *record.Op) (figure.Arrow, bool) {
 		arrow.Labels = []string{"writes"}
 	case isPut:
 		arrow.Labels = []string{"writes " + put.Value}
-	case !op.Ended || op.Outcome != linearize.Completed:
+	case !raftplay.HasSucceeded(op):
 		arrow.Tone = figure.Muted
 		arrow.Labels = []string{fmt.Sprintf("%v: %s", op.Request, result), result}
 	default:

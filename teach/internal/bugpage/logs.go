@@ -81,14 +81,14 @@ func formatResult(op *record.Op) (string, display.OpOutcome) {
 // copies says how many disks really have the entry in focus. That is the first entry that any step has counted at
 // this index, so that the count follows it when others replace it.
 func (r *replay) copies() string {
-	ids := r.world.MemberIDs()
+	members := r.members()
 	count := 0
 	if leader := r.world.Leader(); r.focusTerm == 0 && leader != 0 {
 		e, _ := r.world.Inspector().Entry(leader, r.spec.focus)
 		r.focusTerm = e.Term
 	}
 
-	for _, m := range r.members() {
+	for _, m := range members {
 		e, ok := r.world.Inspector().Entry(raft.ID(m.ID), r.spec.focus)
 		// Missing counts the entries that the member believes to be synced, but that its faulty disk lacks.
 		if ok && e.Term == r.focusTerm && uint64(r.spec.focus) <= m.Durable-m.Missing {
@@ -96,10 +96,10 @@ func (r *replay) copies() string {
 		}
 	}
 
-	if len(ids) == 1 {
+	if len(members) == 1 {
 		return []string{"not on disk", "on disk"}[count]
 	}
-	return fmt.Sprintf("on %d of %d disks", count, len(ids))
+	return fmt.Sprintf("on %d of %d disks", count, len(members))
 }
 
 // lastReadable returns the index of the last intact entry on a member's disk, whether or not recovery accepts it.

@@ -18,17 +18,8 @@ import (
 type knownBug struct {
 	bugs.Bug
 	Page *bugpage.Page
-}
-
-// RuleName and RuleExpression return the parts of the `rule` statement that injects the bug.
-func (b knownBug) RuleName() string {
-	name, _ := rule.Cut(b.Statement)
-	return name
-}
-
-func (b knownBug) RuleExpression() string {
-	_, expression := rule.Cut(b.Statement)
-	return expression
+	// RuleName and RuleExpression are the parts of the `rule` statement that injects the bug.
+	RuleName, RuleExpression string
 }
 
 // LabSteps returns the steps under the wrong rule, up to the violation at which the lab ends the run.
@@ -74,7 +65,8 @@ func buildPages(root string) (all []knownBug, failed error) {
 		if err != nil {
 			failed = errors.Join(failed, fmt.Errorf("examples/bugs/%s.md: %w", bug.Name, err))
 		}
-		all = append(all, knownBug{bug, page})
+		name, expression := rule.Cut(bug.Statement)
+		all = append(all, knownBug{bug, page, name, expression})
 	}
 
 	if failed != nil {

@@ -2,8 +2,6 @@ package main
 
 import (
 	"bytes"
-	"encoding/json"
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -59,16 +57,12 @@ type Effect struct {
 	Mismatch string `json:"mismatch,omitempty"`
 }
 
-// writeCheckerPage writes checker/page.json below dir.
-func writeCheckerPage(dir string) error {
+func writeCheckerPage() error {
 	page, err := buildCheckerPage(puzzleDir)
 	if err != nil {
 		return err
 	}
-
-	data, err := json.Marshal(page)
-	dir = filepath.Join(dir, "checker")
-	return errors.Join(err, os.MkdirAll(dir, 0o755), os.WriteFile(filepath.Join(dir, "page.json"), data, 0o644))
+	return writeJSON("checker/page", page)
 }
 
 func buildCheckerPage(dir string) (*CheckerPage, error) {

@@ -2,6 +2,7 @@
 package main
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"flag"
@@ -60,7 +61,7 @@ func writeTexts() error {
 // writePages writes a JSON file for each lesson.
 func writePages() error {
 	all, err := lessons.All()
-	if err := errors.Join(err, os.MkdirAll(filepath.Join(*pages, "tasks"), 0o755)); err != nil {
+	if err != nil {
 		return err
 	}
 	for _, l := range all {
@@ -68,7 +69,7 @@ func writePages() error {
 			return fmt.Errorf("teach/lessons/en/%s.md: %w", l.Name, err)
 		}
 	}
-	return errors.Join(writeTaskPages(), writeCheckerPage(*pages))
+	return errors.Join(writeTaskPages(), writeCheckerPage())
 }
 
 func writePage(l *lessons.Lesson) error {
@@ -86,12 +87,14 @@ func writePage(l *lessons.Lesson) error {
 	return writeJSON(l.Name, page)
 }
 
+// writeJSON writes the file NAME.json below the directory of the pages.
 func writeJSON(name string, value any) error {
 	data, err := json.Marshal(value)
 	if err != nil {
 		return err
 	}
-	return os.WriteFile(filepath.Join(*pages, name+".json"), data, 0o644)
+	path := filepath.Join(*pages, name+".json")
+	return cmp.Or(os.MkdirAll(filepath.Dir(path), 0o755), os.WriteFile(path, data, 0o644))
 }
 
 // generate returns the TypeScript files by their paths.

@@ -3,8 +3,6 @@ package main
 import (
 	"fmt"
 	"math"
-	"os"
-	"path/filepath"
 
 	"github.com/castaway-kv/castaway/fuzz/experiment"
 	"github.com/castaway-kv/castaway/teach/lessons"
@@ -23,10 +21,6 @@ func writeRandomness(l *lessons.Lesson) error {
 			return err
 		}
 		rows = append(rows, row)
-	}
-
-	if err := os.MkdirAll(filepath.Join(*pages, "plots"), 0o755); err != nil {
-		return err
 	}
 	return writeJSON("plots/randomness", rows)
 }

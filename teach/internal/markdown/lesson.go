@@ -37,11 +37,11 @@ type Lesson struct {
 	Minutes   int    `json:"minutes"`
 	// BuildsOn lists the numbers of prerequisite lessons, such as "03".
 	BuildsOn []string `json:"-"`
-	// Figure lists what the figure shows, and Cards has the clients' captions at the start.
-	Figure []string          `json:"-"`
-	Cards  map[string]string `json:"-"`
-	// Features and Wishes make a Raft lesson a level. Without wishes, it is guided.
-	Features, Wishes []string `json:"-"`
+	// Figure lists what the figure shows.
+	Figure []string `json:"-"`
+	// Opening is the section of Intro. Its Cards are the clients' captions at the start. Its Features and Wishes make a
+	// Raft lesson a level, which is guided without wishes.
+	Opening Section `json:"-"`
 	// Bugs names the known bugs that break what the lesson teaches. The lesson and their pages link to each other.
 	Bugs []string `json:"bugs"`
 	// Notes are the remaining notes for the lecturer.
@@ -80,10 +80,10 @@ func ParseLesson(source []byte) (*Lesson, error) {
 			"then the summary, the reference, and the notes for the lecturer", len(rest))
 	}
 
-	l := &Lesson{Title: intro.Title, Intro: intro.Blocks, Goals: rest[:n:n], Summary: rest[n], Reference: rest[n+1]}
-	l.Cards = intro.Cards
-	l.Features = intro.Features
-	l.Wishes = intro.Wishes
+	l := &Lesson{
+		Title: intro.Title, Intro: intro.Blocks, Opening: intro,
+		Goals: rest[:n:n], Summary: rest[n], Reference: rest[n+1],
+	}
 	if !l.Reference.hasSpan(func(s Span) bool { return s.URL != "" }) ||
 		!l.Reference.hasSpan(func(s Span) bool { return s.Code }) {
 		return nil, fmt.Errorf("%d: the reference must have a link to its source, and a `command`", l.Reference.line)
