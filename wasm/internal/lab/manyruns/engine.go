@@ -14,13 +14,9 @@ import (
 	"github.com/castaway-kv/castaway/fuzz/experiment"
 	"github.com/castaway-kv/castaway/raftsim/link"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
-	"github.com/castaway-kv/castaway/report/display"
 	"github.com/castaway-kv/castaway/teach/plot"
 	"github.com/castaway-kv/castaway/wasm/internal/lab/protocol"
 )
-
-// maxProblemLength is the maximum length of an error message, in characters.
-const maxProblemLength = 400
 
 // Engine holds one experiment. The zero value is ready to use.
 type Engine struct {
@@ -40,16 +36,10 @@ type record struct {
 // Do executes a command.
 func (e *Engine) Do(c *Command) Response {
 	r, err := e.dispatch(c)
-	if err == nil {
-		return r
+	if err != nil {
+		return Response{Problem: protocol.NewProblem(err)}
 	}
-
-	problem := protocol.Problem{Text: err.Error()}
-	if at, ok := errors.AsType[*scenario.Error](err); ok {
-		problem = protocol.Problem{Line: at.Line, Column: at.Column, Text: at.Text}
-	}
-	problem.Text = display.Truncate(problem.Text, maxProblemLength)
-	return Response{Problem: &problem}
+	return r
 }
 
 func (e *Engine) dispatch(c *Command) (r Response, err error) {

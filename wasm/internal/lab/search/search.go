@@ -38,7 +38,7 @@ func (e *Engine) Do(c protocol.SearchCommand) protocol.SearchState {
 	if c.Play != nil {
 		played, err := e.play(c.Play)
 		if err != nil {
-			return protocol.SearchState{Problem: display.Truncate(err.Error(), 400)}
+			return protocol.SearchState{Problem: display.Truncate(err.Error(), protocol.MaxProblemLength)}
 		}
 		return protocol.SearchState{Played: played}
 	}

@@ -44,7 +44,7 @@ func (s *Session) grade(run *scenario.Scenario, taskText string) (err error) {
 		return err
 	}
 	r := homework.Check(task, run, nil)
-	s.result.Grade = &protocol.Grade{Earned: r.Earned, Reason: display.Truncate(r.Reason, maxProblemLength)}
+	s.result.Grade = &protocol.Grade{Earned: r.Earned, Reason: display.Truncate(r.Reason, protocol.MaxProblemLength)}
 	return nil
 }
 

@@ -7,9 +7,7 @@ import (
 
 	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/raftsim/link"
-	"github.com/castaway-kv/castaway/raftsim/scenario"
 	"github.com/castaway-kv/castaway/raftsim/unit"
-	"github.com/castaway-kv/castaway/report/display"
 	"github.com/castaway-kv/castaway/wasm/internal/lab/protocol"
 	"github.com/castaway-kv/castaway/wasm/internal/lab/view"
 	"github.com/castaway-kv/castaway/wasm/internal/lab/visit"
@@ -71,7 +69,7 @@ func (s *Session) DoAndRecover(c protocol.Command) (f protocol.Frame) {
 			return
 		}
 		err := fmt.Errorf("this is a bug in Castaway (panic: %v)", p)
-		f.Result = protocol.Result{Panicked: true, Problem: toProblem(err)}
+		f.Result = protocol.Result{Panicked: true, Problem: protocol.NewProblem(err)}
 		if s.run != nil {
 			f.Result.Link = (&link.Link{Scenario: s.run.Settings()}).String()
 		}
@@ -96,7 +94,7 @@ func (s *Session) Do(c protocol.Command) (f protocol.Frame) {
 	}
 	if err != nil {
 		s.jobs = nil
-		s.result.Problem = toProblem(err)
+		s.result.Problem = protocol.NewProblem(err)
 	}
 
 	if s.run != nil {
@@ -126,25 +124,6 @@ func (s *Session) frame() protocol.Frame {
 	f.Setup.CanUndo = len(s.done) > 0 || r.HasMoves()
 	return f
 }
-
-// toProblem converts err to the UI's error type, keeping the line and column of a scenario error. It returns nil for
-// nil.
-func toProblem(err error) *protocol.Problem {
-	if err == nil {
-		return nil
-	}
-	if problem, ok := errors.AsType[*scenario.Error](err); ok {
-		return &protocol.Problem{
-			Line:   problem.Line,
-			Column: problem.Column,
-			Text:   display.Truncate(problem.Text, maxProblemLength),
-		}
-	}
-	return &protocol.Problem{Text: display.Truncate(err.Error(), maxProblemLength)}
-}
-
-// maxProblemLength is the maximum length of an error message, in characters.
-const maxProblemLength = 400
 
 func (s *Session) dispatch(c *protocol.Command) error {
 	switch c.Kind {
