@@ -15,6 +15,7 @@ import (
 	"github.com/castaway-kv/castaway/kv/watch"
 	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/reconfig"
+	"github.com/castaway-kv/castaway/wasm/internal/npm/nodewire"
 	"github.com/castaway-kv/castaway/wasm/internal/term/shell"
 )
 
@@ -32,14 +33,7 @@ type Backend interface {
 
 // Status describes a node.
 type Status struct {
-	// Revision is the newest revision, and Compacted the oldest one that can be read.
-	Revision, Compacted kv.Revision
-	// Size is the size of the store in bytes, and Quota its limit, or less than 0 if there is none.
-	Size, Quota int64
-	// Cluster and Member are the IDs in etcd's response headers.
-	Cluster, Member uint64
-	// Term and Index are those of the last entry in the Raft log.
-	Term, Index uint64
+	nodewire.Status
 
 	// Only the members of a Cluster set the remaining fields. Leader is 0 if the member knows none.
 	Leader, Applied uint64

@@ -129,11 +129,7 @@ func (n *Node) Status(ctx context.Context) (ctl.Status, error) {
 	if err != nil {
 		return ctl.Status{}, err
 	}
-	s := reply.Status
-	return ctl.Status{
-		Revision: s.Revision, Compacted: s.Compacted, Size: s.Size, Quota: s.Quota,
-		Cluster: s.Cluster, Member: s.Member, Term: s.Term, Index: s.Index,
-	}, nil
+	return ctl.Status{Status: *reply.Status}, nil
 }
 
 // Defragment implements ctl.Backend.
