@@ -170,12 +170,6 @@ func memberCommands() []*command {
 }
 
 func init() {
-	refused := func(reason string, names ...string) (commands []*command) {
-		for _, name := range names {
-			commands = append(commands, &command{name: name, refusal: reason})
-		}
-		return commands
-	}
 	root = &command{
 		name: "etcdctl", summary: "The command-line client of etcd, as this terminal imitates it", flags: globalFlags,
 	}
@@ -195,10 +189,11 @@ func init() {
 		name: "defrag", summary: "Free the space used by compacted data", run: (*call).runDefrag,
 		flags: []flag{clusterFlag},
 	}, {
-		name: "endpoint", summary: "Check the node", flags: []flag{clusterFlag}, children: append([]*command{
+		name: "endpoint", summary: "Check the node", flags: []flag{clusterFlag}, children: []*command{
 			{name: "health", summary: "Check that the node responds", run: (*call).runHealth},
 			{name: "status", summary: "Print the node's size, term, and index", run: (*call).runStatus},
-		}, refused("this terminal doesn't compute hashes", "hashkv")...),
+			{name: "hashkv", refusal: "this terminal doesn't compute hashes"},
+		},
 	}, {
 		name: "move-leader", arguments: "ID", summary: "Make another member the leader (in the lab)",
 		run: (*call).runMoveLeader,
@@ -215,21 +210,37 @@ func init() {
 		name: "lease", summary: "Grant, renew, and revoke leases", children: leaseCommands(),
 	}, {
 		name: "member", summary: "List or change the members", children: memberCommands(),
-	}}, refused(noBackups, "snapshot"), refused("this terminal has no second cluster", "make-mirror"), []*command{{
+	}, {
+		name: "snapshot", refusal: noBackups,
+	}, {
+		name: "make-mirror", refusal: "this terminal has no second cluster",
+	}, {
 		name: "lock", arguments: "NAME [COMMAND]", summary: "Hold a lock until you stop it, or while COMMAND runs",
 		run: (*call).runLock, flags: []flag{{"ttl", "", intFlag, "the lease's TTL in seconds (default 10)"}},
 	}, {
 		name: "elect", arguments: "NAME [VALUE]", summary: "Campaign in an election until you stop it",
 		run: (*call).runElect, flags: []flag{{"listen", "l", boolFlag, "print each leader instead"}},
 	}, {
-		name: "auth", summary: "Show that authentication is off", children: append([]*command{
+		name: "auth", summary: "Show that authentication is off", children: []*command{
 			{name: "status", summary: "Print whether authentication is on", run: (*call).runAuthStatus},
-		}, refused(noUsers, "enable", "disable")...),
-	}}, refused(noUsers, "user", "role"), refused("this terminal doesn't run benchmarks", "check"),
-		refused(noFiles, "completion"), refused("this terminal has only one version", "downgrade"), []*command{
-			{name: "options", summary: "List the flags of all commands", run: (*call).runOptions, isLocal: true},
-			{name: "help", arguments: "[COMMAND]", summary: "Describe a command", run: (*call).runHelp, isLocal: true},
-		}))
+			{name: "enable", refusal: noUsers},
+			{name: "disable", refusal: noUsers},
+		},
+	}, {
+		name: "user", refusal: noUsers,
+	}, {
+		name: "role", refusal: noUsers,
+	}, {
+		name: "check", refusal: "this terminal doesn't run benchmarks",
+	}, {
+		name: "completion", refusal: noFiles,
+	}, {
+		name: "downgrade", refusal: "this terminal has only one version",
+	}, {
+		name: "options", summary: "List the flags of all commands", run: (*call).runOptions, isLocal: true,
+	}, {
+		name: "help", arguments: "[COMMAND]", summary: "Describe a command", run: (*call).runHelp, isLocal: true,
+	}}))
 }
 
 // adopt makes children the subcommands of c, and links all descendants to their parents.
