@@ -21,7 +21,7 @@ func (t *terminal) Sleep(ctx context.Context, d time.Duration, renewed kv.LeaseI
 }
 
 func (t *terminal) awaitWake(ctx context.Context, q query) error {
-	_, err := await(ctx, t, q, func(w *raftsim.World) (bool, error) {
+	_, err := t.await(ctx, q, func(w *raftsim.World) (bool, error) {
 		if w.Now() < q.wakeAt {
 			return false, errNotYet
 		}
@@ -32,7 +32,7 @@ func (t *terminal) awaitWake(ctx context.Context, q query) error {
 
 // Members implements ctl.Cluster. It returns those that the client's member knows.
 func (t *terminal) Members(ctx context.Context) (all, learners []uint64) {
-	config, _ := await(ctx, t, query{order: "members"}, func(w *raftsim.World) (raft.Configuration, error) {
+	config, _ := t.await(ctx, query{order: "members"}, func(w *raftsim.World) (raft.Configuration, error) {
 		return w.Member(t.host.Endpoint(t.name)).Members, nil
 	})
 	for _, id := range config.Members() {

@@ -93,7 +93,7 @@ type sending struct {
 func (c *connection) send(ctx context.Context, newAction func(string, action.Target) action.Action) (sending, error) {
 	sample := newAction(c.name, 0)
 	_, isWatch := sample.(action.StartWatch)
-	return await(ctx, c.terminal, query{order: fmt.Sprint(c.members, sample)}, func(w *raftsim.World) (sending, error) {
+	return c.await(ctx, query{order: fmt.Sprint(c.members, sample)}, func(w *raftsim.World) (sending, error) {
 		s := sending{deliveries: w.Record().Deliveries().Len()}
 		member, err := c.member(w)
 		if err != nil {
@@ -114,11 +114,8 @@ func (c *connection) send(ctx context.Context, newAction func(string, action.Tar
 func (c *connection) release(client string, a action.Action) {
 	// If the run takes no more actions, the client need not be free either.
 	ctx := context.Background()
-	q := query{connection: client}
-	at, _ := await(ctx, c.terminal, q, func(*raftsim.World) (unit.Time, error) { return c.host.Send(a) })
-	q.wakeAt = at
-	q.isSleep = true
-	_ = c.awaitWake(ctx, q)
+	at, _ := c.await(ctx, query{connection: client}, func(*raftsim.World) (unit.Time, error) { return c.host.Send(a) })
+	_ = c.awaitWake(ctx, query{connection: client, wakeAt: at, isSleep: true})
 }
 
 // Do implements ctl.Backend.
@@ -130,7 +127,7 @@ func (c *connection) Do(ctx context.Context, request kv.Request) (kv.Response, e
 		return nil, err
 	}
 
-	op, err := await(ctx, c.terminal, query{connection: s.client}, func(w *raftsim.World) (record.Op, error) {
+	op, err := c.await(ctx, query{connection: s.client}, func(w *raftsim.World) (record.Op, error) {
 		op, _ := w.Inspector().LastOp(clientIndex(w, s.client))
 		if !op.Ended || op.Called < s.at {
 			return op, errNotYet
@@ -151,8 +148,10 @@ func (c *connection) Do(ctx context.Context, request kv.Request) (kv.Response, e
 
 // Watch implements ctl.Backend. Like etcd's client, it resumes a broken stream after the last revision seen.
 func (c *connection) Watch(ctx context.Context, request watch.CreateRequest, receive func(watch.Response) bool) error {
-	x := action.Watch{Span: request.Span, Start: request.Start, PrevKV: request.PrevKV, Once: true}
-	x.RequireLeader = ctl.RequiresLeader(ctx)
+	x := action.Watch{
+		Span: request.Span, Start: request.Start, PrevKV: request.PrevKV, Once: true,
+		RequireLeader: ctl.RequiresLeader(ctx),
+	}
 	isResumed := false
 	track := func(r watch.Response) bool {
 		if len(r.Events) > 0 {
@@ -188,7 +187,7 @@ func (c *connection) readStream(ctx context.Context, s sending, receive func(wat
 	}
 	for next := s.deliveries; ; {
 		i := next
-		d, err := await(ctx, c.terminal, query{connection: s.client}, func(w *raftsim.World) (delivery, error) {
+		d, err := c.await(ctx, query{connection: s.client}, func(w *raftsim.World) (delivery, error) {
 			client := clientIndex(w, s.client)
 			for all := w.Record().Deliveries(); i < all.Len(); i++ {
 				if all.At(i).Client == client {
@@ -222,7 +221,7 @@ const clusterID = 0xca57
 
 // Status implements ctl.Backend. A member answers from its own state, so no messages are simulated.
 func (c *connection) Status(ctx context.Context) (ctl.Status, error) {
-	return await(ctx, c.terminal, query{order: fmt.Sprint(c.members)}, func(w *raftsim.World) (ctl.Status, error) {
+	return c.await(ctx, query{order: fmt.Sprint(c.members)}, func(w *raftsim.World) (ctl.Status, error) {
 		id, err := c.member(w)
 		switch {
 		case err != nil:

@@ -37,16 +37,16 @@ func (t *terminal) Change(ctx context.Context, endpoint uint64, change ctl.Chang
 	}
 	q := query{order: fmt.Sprint(change, member), wakeAt: r.deadline}
 
-	_, err := await(ctx, t, q, func(w *raftsim.World) (struct{}, error) { return struct{}{}, r.precheck(w) })
+	_, err := t.await(ctx, q, func(w *raftsim.World) (struct{}, error) { return struct{}{}, r.precheck(w) })
 	if err != nil {
 		return 0, err
 	}
-	id, err := await(ctx, t, q, func(w *raftsim.World) (raft.ID, error) { return t.submitChange(w, r) })
+	id, err := t.await(ctx, q, func(w *raftsim.World) (raft.ID, error) { return t.submitChange(w, r) })
 	if err != nil {
 		return 0, err
 	}
 
-	return await(ctx, t, query{wakeAt: r.deadline}, func(w *raftsim.World) (uint64, error) {
+	return t.await(ctx, query{wakeAt: r.deadline}, func(w *raftsim.World) (uint64, error) {
 		switch {
 		case hasChanged(w, change, id):
 			return uint64(id), nil

@@ -191,7 +191,7 @@ func (s *Shells) Type(client, text string) {
 		t := s.terminal(client)
 		for t.isBusy {
 			t.isBusy = false
-			t.session.Background(shell.Waiting)
+			t.session.Background()
 			s.awaitIdle()
 		}
 		if t.prompt == shell.CommandPrompt {
@@ -214,9 +214,11 @@ func (s *Shells) Interrupt(client string, job int) {
 func (s *Shells) Poll() (answered int) {
 	w := s.host.World()
 	for i := 0; i < len(s.queries); i++ {
-		if q := s.queries[i]; IsPaused(w, q.client) {
+		q := s.queries[i]
+		if IsPaused(w, q.client) {
 			continue
-		} else if answer, ok := q.poll(w); ok {
+		}
+		if answer, ok := q.poll(w); ok {
 			position := i
 			s.deliver(w.Now(), func() { s.answer(position, answer) })
 			answered++
@@ -338,7 +340,7 @@ var errNotYet = errors.New("not yet")
 
 // await returns the first result of poll other than errNotYet. poll must not change the state of its caller, because
 // Rewind only repeats its result.
-func await[T any](ctx context.Context, t *terminal, q query, poll func(*raftsim.World) (T, error)) (T, error) {
+func (t *terminal) await[T any](ctx context.Context, q query, poll func(*raftsim.World) (T, error)) (T, error) {
 	type result struct {
 		value T
 		err   error

@@ -104,8 +104,8 @@ func (b *Board) read(ctx context.Context) (Figures, kv.Revision, error) {
 }
 
 // call sends a request whose response has the type R.
-func call[R kv.Response](ctx context.Context, node ctl.Backend, request kv.Request) (R, error) {
-	response, err := node.Do(ctx, request)
+func (b *Board) call[R kv.Response](ctx context.Context, request kv.Request) (R, error) {
+	response, err := b.node.Do(ctx, request)
 	typed, ok := response.(R)
 	if err == nil && !ok {
 		err = fmt.Errorf("board: the response to a %T is a %T", request, response)

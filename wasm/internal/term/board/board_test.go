@@ -381,7 +381,7 @@ func TestMismatchAgreesWithStore(t *testing.T) {
 			Number:   rapid.Int64Range(0, 4).Draw(t, "number"),
 			Value:    rapid.SampledFrom([]string{"", "2", "3"}).Draw(t, "value"),
 		}}
-		r, err := call[kv.TxnResponse](t.Context(), b.node, kv.TxnRequest{Compare: c})
+		r, err := b.call[kv.TxnResponse](t.Context(), kv.TxnRequest{Compare: c})
 		if _, found := b.findMismatch(t.Context(), c, r.Revision); err != nil || found == r.Succeeded {
 			t.Fatalf("%v: succeeded %t, mismatch %t, error %v", c, r.Succeeded, found, err)
 		}

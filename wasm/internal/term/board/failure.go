@@ -113,7 +113,7 @@ func (m mismatch) exists() bool { return m.Cause != kv.Missing }
 // findMismatch returns the first compare that was false at a revision.
 func (b *Board) findMismatch(ctx context.Context, compares []kv.Compare, at kv.Revision) (mismatch, bool) {
 	for _, c := range compares {
-		r, err := call[kv.RangeResponse](ctx, b.node, kv.RangeRequest{
+		r, err := b.call[kv.RangeResponse](ctx, kv.RangeRequest{
 			Span: c.Span(), Revision: at, Limit: maxComparedKeys,
 			KeysOnly: c.Target != kv.TargetValue && c.Target != kv.TargetLease,
 		})
@@ -131,7 +131,7 @@ func (b *Board) findMismatch(ctx context.Context, compares []kv.Compare, at kv.R
 // ends, or "". Tutorials disagree on whether keys begin with a slash, so a user who mixes two of them gets both forms.
 func (b *Board) findSimilarKey(ctx context.Context, missing string, at kv.Revision) string {
 	all := kv.RangeRequest{Span: kv.Prefix(""), Revision: at, Limit: maxComparedKeys, KeysOnly: true}
-	r, err := call[kv.RangeResponse](ctx, b.node, all)
+	r, err := b.call[kv.RangeResponse](ctx, all)
 	if err != nil {
 		return "" // the explanation is true without the hint
 	}

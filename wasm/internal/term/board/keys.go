@@ -56,7 +56,7 @@ func (b *Board) readKeys(ctx context.Context, e extent) (keysFigure, error) {
 		}
 	}
 
-	all, err := call[kv.RangeResponse](ctx, b.node,
+	all, err := b.call[kv.RangeResponse](ctx,
 		kv.RangeRequest{Span: kv.Prefix(""), Revision: e.current, Limit: maxRows, KeysOnly: true})
 	if err != nil {
 		return keysFigure{}, err
@@ -112,7 +112,7 @@ func (b *Board) completeRow(ctx context.Context, key string, base kv.Revision, c
 	if len(changes) > 0 && changes[0].KV.ModRevision == base {
 		return changes, nil
 	}
-	old, err := call[kv.RangeResponse](ctx, b.node, kv.RangeRequest{Key: key, Revision: base})
+	old, err := b.call[kv.RangeResponse](ctx, kv.RangeRequest{Key: key, Revision: base})
 	if err != nil || len(old.KVs) == 0 {
 		return changes, err
 	}

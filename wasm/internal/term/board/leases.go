@@ -36,7 +36,7 @@ type leasesFigure struct {
 
 // readLeases lists the leases that expire next. It also reads the time that the leases in others have left.
 func (b *Board) readLeases(ctx context.Context, others []kv.LeaseID) (leasesFigure, error) {
-	all, err := call[kv.LeaseListResponse](ctx, b.node, kv.LeaseListRequest{})
+	all, err := b.call[kv.LeaseListResponse](ctx, kv.LeaseListRequest{})
 	if err != nil {
 		return leasesFigure{}, err
 	}
@@ -49,7 +49,7 @@ func (b *Board) readLeases(ctx context.Context, others []kv.LeaseID) (leasesFigu
 			continue
 		}
 		listed := i < len(next)
-		r, err := call[kv.LeaseTimeToLiveResponse](ctx, b.node, kv.LeaseTimeToLiveRequest{ID: id, Keys: listed})
+		r, err := b.call[kv.LeaseTimeToLiveResponse](ctx, kv.LeaseTimeToLiveRequest{ID: id, Keys: listed})
 		if err != nil {
 			return leasesFigure{}, err
 		}
@@ -61,7 +61,7 @@ func (b *Board) readLeases(ctx context.Context, others []kv.LeaseID) (leasesFigu
 		f.gauges[id] = &figure.Lease{TTL: int64(r.Granted), Remaining: int64(max(r.TTL, 0))}
 		if listed {
 			lease := Lease{ID: ctl.FormatLease(id), Time: *f.gauges[id], MoreKeys: max(0, len(r.Keys)-maxLeaseKeys)}
-			for _, key := range r.Keys[:len(r.Keys)-lease.MoreKeys] {
+			for _, key := range lists.First(r.Keys, maxLeaseKeys) {
 				lease.Keys = append(lease.Keys, display(key, maxText))
 			}
 			f.listed = append(f.listed, lease)

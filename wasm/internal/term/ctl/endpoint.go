@@ -140,7 +140,7 @@ func (c *call) runHealth(ctx context.Context) (exit error) {
 	for i, e := range endpoints {
 		problem := problems[i]
 		took := times[i]
-		isHealthy := problems[i] == ""
+		isHealthy := problem == ""
 		report := object{{"endpoint", e.address}, {"health", isHealthy}, {"took", took}}
 		l.add([]string{e.address, fmt.Sprint(isHealthy), took, problem}, report.unlessZero("error", problem))
 		l.fields.textField("Endpoint", e.address)

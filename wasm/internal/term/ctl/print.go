@@ -262,7 +262,7 @@ func (p *printer) fields(node Status, response any) {
 	}
 }
 
-// table draws a header and one row, which is all that a single node needs.
+// table draws a header and rows in a box.
 func (p *printer) table(header []string, rows ...[]string) {
 	var rules, names []string
 	lines := make([]string, len(rows))

@@ -75,20 +75,17 @@ func cut(ctx context.Context, p *Process) int {
 func parseRanges(list string) (ranges [][2]int) {
 	for item := range strings.SplitSeq(list, ",") {
 		from, to, isRange := strings.Cut(item, "-")
-		if !isRange {
+		switch {
+		case !isRange:
 			to = from
+		case to == "":
+			to = strconv.Itoa(math.MaxInt)
+		case from == "":
+			from = "1"
 		}
 
 		first, err1 := strconv.Atoi(from)
 		last, err2 := strconv.Atoi(to)
-		if isRange && to == "" {
-			last = math.MaxInt
-			err2 = nil
-		} else if isRange && from == "" {
-			first = 1
-			err1 = nil
-		}
-
 		if err1 != nil || err2 != nil || first < 1 || len(list) > maxPatternBytes {
 			return nil
 		}

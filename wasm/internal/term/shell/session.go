@@ -125,11 +125,11 @@ func (s *Session) Interrupt(job int) {
 
 // Background makes a job of the command in the foreground, so that the shell reads the next one. It must not be called
 // while the shell is Ready.
-func (s *Session) Background(state State) {
+func (s *Session) Background() {
 	s.mu.Lock()
 	t := s.foreground
 	s.mu.Unlock()
-	if t != nil && t.becomeJob(state) {
+	if t != nil && t.becomeJob(Waiting) {
 		t.settle()
 	}
 }
@@ -155,10 +155,7 @@ func (s *Session) serve(ctx context.Context) {
 		if !s.config.HasBudgetPerInput || len(s.queue) == 0 {
 			b = newBudget()
 		}
-		s.mu.Unlock()
-
 		lineCtx, t := s.newTask(ctx, b)
-		s.mu.Lock()
 		s.foreground = t
 		s.mu.Unlock()
 

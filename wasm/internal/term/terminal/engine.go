@@ -57,7 +57,8 @@ type Engine struct {
 func NewEngine(node ctl.Backend, send func(json []byte)) *Engine {
 	b := board.New(node)
 	e := &Engine{send: send}
-	e.session = (&ctl.Client{Backend: node, OnTxn: b.RecordTxn}).NewSession(e.emit)
+	client := &ctl.Client{Backend: node, OnTxn: b.RecordTxn}
+	e.session = client.NewSession(func(event shell.Event) { e.post(Message{Event: &event}) })
 	e.figures = &refresher{board: b, post: e.post}
 	return e
 }
@@ -91,8 +92,6 @@ func (e *Engine) do(c Command) error {
 	}
 	return nil
 }
-
-func (e *Engine) emit(event shell.Event) { e.post(Message{Event: &event}) }
 
 func (e *Engine) post(m Message) {
 	data, err := json.Marshal(m)
