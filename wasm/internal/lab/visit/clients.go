@@ -151,7 +151,7 @@ func (r *Run) preferredEndpoint(client string) raft.ID {
 			case p.At > r.world.Now():
 			case request.Client == client && request.Member > 0 && r.world.Replica(raft.ID(request.Member)) != nil:
 				preferred = r.expectedMember(client, raft.ID(request.Member))
-			case p.kind() == protocol.MoveConnect && p.Input.Client == client:
+			case kindOf(p) == protocol.MoveConnect && p.Input.Client == client:
 				i := slices.IndexFunc(ids, func(id raft.ID) bool { return raft.Name(id) == p.Input.Text })
 				preferred = ids[max(0, i)] // an unknown name means the first member
 			}

@@ -9,6 +9,7 @@ import (
 	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/scenario"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/teach/raftplay"
 	"github.com/castaway-kv/castaway/wasm/internal/lab/protocol"
@@ -60,7 +61,7 @@ func (r *Run) requestsOfSteps(first int) map[int][]*request {
 		// Add the senders of the steps that had begun when x was sent.
 		for ; next < len(r.played) && r.steps[next].at <= x.called; next++ {
 			for _, p := range r.steps[next].parts {
-				client := cmp.Or(p.Input.Client, senderOf(p.Statement))
+				client := cmp.Or(p.Input.Client, senderOf(p))
 				senders[client] = append(senders[client], sender{next, r.maxRequests(p)})
 			}
 		}
@@ -81,11 +82,11 @@ func (r *Run) requestsOfSteps(first int) map[int][]*request {
 }
 
 // maxRequests returns how many requests p can send.
-func (r *Run) maxRequests(p part) (n int) {
+func (r *Run) maxRequests(p scenario.Statement) (n int) {
 	if _, isRequest := p.Action.(action.Invoke); isRequest {
 		return 1
 	}
-	if p.kind() != protocol.MoveType {
+	if kindOf(p) != protocol.MoveType {
 		return 0
 	}
 

@@ -6,6 +6,7 @@ import (
 
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim/unit"
+	"github.com/castaway-kv/castaway/report/display"
 	"github.com/castaway-kv/castaway/teach/raftplay"
 	"github.com/castaway-kv/castaway/wasm/internal/lab/protocol"
 	"github.com/castaway-kv/castaway/wasm/internal/lab/simshell"
@@ -35,8 +36,7 @@ const sampleInterval = 50 * unit.Millisecond
 
 // latency returns the usual time that a message takes.
 func (r *Run) latency() unit.Time {
-	l := r.world.Config().Network.Latency
-	return max(tick, (l.Min+l.Max)/2)
+	return max(tick, display.Middle(r.world.Config().Network.Latency.Range))
 }
 
 // horizon returns how far playback looks for the consequences of a move: two election timeouts, so that an election is

@@ -100,15 +100,15 @@ func (r *Run) start(s Script, sent shellLines) error {
 	sc.TrackGoals(w)
 
 	r.Close()
-	*r = Run{IsLive: r.IsLive, awaitIdle: r.awaitIdle, head: -1, sent: sent}
-	r.checker = verdict.NewChecker(sc.Length(), s.typography...)
-	r.timeline.until = -1
-	r.world = w
-	r.clients = w.Config().Clients
-	r.played = []playedStep{{}}
-	r.shells = simshell.New(host{r}, r.awaitIdle)
-	r.cast = newCast(sc, whole.Timed, r.IsLive)
+	*r = Run{
+		IsLive: r.IsLive, awaitIdle: r.awaitIdle, head: -1, sent: sent,
+		world: w, clients: w.Config().Clients, played: []playedStep{{}}, timeline: timeline{until: -1},
+		checker: verdict.NewChecker(sc.Length(), s.typography...),
+		shells:  simshell.New(host{r}, r.awaitIdle),
+		cast:    newCast(sc, whole.Timed, r.IsLive),
+	}
 	r.adopt(s, sc, whole.Timed)
+
 	for _, name := range r.actors {
 		_ = host{r}.AddConnection(name, unit.Time(ctl.DefaultTimeout)) // fails if the scenario has that client
 	}

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
@@ -263,7 +264,7 @@ func (f *stopFinder) stopAtLastNews(moveStop unit.Time) { f.addStop(f.lastNews, 
 // in a new array, because clones share the old one.
 func (f *stopFinder) addStop(t, moveStop unit.Time) {
 	if t > max(f.lastStop(), moveStop) {
-		kept := f.stops[max(0, len(f.stops)+1-keptStops):]
+		kept := lists.Last(f.stops, keptStops-1)
 		f.stops = append(slices.Clip(kept), t)
 	}
 }

@@ -22,8 +22,9 @@ import (
 type step struct {
 	// at and last are the times of its first and last parts.
 	at, last unit.Time
-	parts    []part
-	caption  string
+	// parts are its lines, without the captions. [Run.clauseOf] describes each one for the title.
+	parts   []scenario.Statement
+	caption string
 	// waitsUntil is the end of its MoveWait, or 0.
 	waitsUntil unit.Time
 	// answer is that of the scenario's question, and appears at answerAt. It needs no step of its own, because it sums
@@ -33,11 +34,6 @@ type step struct {
 	// isPreparation is set before scenario.PositionMark. The story then has only the caption, as the title.
 	isPreparation bool
 }
-
-// part is a line of a step. [Run.clauseOf] describes it for the step's title.
-type part struct{ scenario.Statement }
-
-func (p *part) kind() protocol.MoveKind { return kindOf(p.Statement) }
 
 // playedStep holds what is known about a step only once it has been simulated. leader, down, and paused describe the
 // cluster and its clients just before the step.
@@ -51,7 +47,7 @@ type playedStep struct {
 // stop returns the time at which the button Step shows s. That is the time of its last line. If its last part is a
 // typed command, it is the next tick, when that command has sent its request.
 func (s *step) stop() unit.Time {
-	if n := len(s.parts); n > 0 && s.parts[n-1].kind() == protocol.MoveType {
+	if n := len(s.parts); n > 0 && kindOf(s.parts[n-1]) == protocol.MoveType {
 		return max(s.last, roundUp(s.parts[n-1].At, tick))
 	}
 	return s.last
@@ -116,7 +112,7 @@ func (r *Run) addLine(l scenario.Statement, isPreparation bool) {
 		return
 	}
 
-	s.parts = append(s.parts, part{l})
+	s.parts = append(s.parts, l)
 	if kindOf(l) == protocol.MoveWait {
 		wait, _ := unit.ParseTime(l.Input.Text)
 		s.waitsUntil = l.At + wait
@@ -216,7 +212,7 @@ func (r *Run) addNarration(out *protocol.Step, current []raftplay.Note) {
 // commandLines returns the lines of the commands that are typed in s, given the result of [Run.output].
 func (s *step) commandLines(output map[unit.Time][]protocol.Line) (lines []protocol.Line) {
 	for _, p := range s.parts {
-		if p.kind() == protocol.MoveType {
+		if kindOf(p) == protocol.MoveType {
 			lines = append(lines, output[p.At]...)
 		}
 	}

@@ -76,8 +76,7 @@ func (t *timeline) recordStops(stops []unit.Time) {
 
 // recordRequest adds a request if e is its call, and completes it if e is its end. It ignores other events.
 func (t *timeline) recordRequest(w *raftsim.World, e *trace.Event) {
-	i := sort.Search(len(t.requests), func(i int) bool { return t.requests[i].op >= e.Op })
-	isKnown := i < len(t.requests) && t.requests[i].op == e.Op
+	i, isKnown := slices.BinarySearchFunc(t.requests, e.Op, func(x request, op int) int { return x.op - op })
 	switch e.Kind {
 	case trace.OpInvoked:
 		if !isKnown {

@@ -53,14 +53,14 @@ func (r *Run) title(s *step, played playedStep) string {
 	first := parts[0]
 	first.Action = played.withNames(first)
 	clauses[0] = r.clauseOf(first, played.isPausedAfter(nil, first.Input.Client))
-	if beginsWithClient := first.Input.Client != "" || senderOf(first.Statement) != ""; !beginsWithClient {
+	if beginsWithClient := first.Input.Client != "" || senderOf(first) != ""; !beginsWithClient {
 		clauses[0] = english.Capitalize(clauses[0])
 	}
 	return strings.Join(clauses, ", ")
 }
 
 // isPausedAfter reports whether a client is paused once the given parts of the step have run.
-func (s playedStep) isPausedAfter(parts []part, client string) bool {
+func (s playedStep) isPausedAfter(parts []scenario.Statement, client string) bool {
 	isPaused := slices.Contains(s.paused, client)
 	for _, p := range parts {
 		switch a := p.Action.(type) {
@@ -77,7 +77,7 @@ func (s playedStep) isPausedAfter(parts []part, client string) bool {
 
 // withNames returns the action of p with the members that it meant just before the step. For "crash leader" it names
 // the leader, and for a bare "restart" the members that were down.
-func (s playedStep) withNames(p part) action.Action {
+func (s playedStep) withNames(p scenario.Statement) action.Action {
 	_, isTrigger := p.Action.(action.When) // it runs later, when the cluster may have changed
 	switch {
 	case p.Action == action.Restart{} && len(s.down) > 0:
@@ -95,7 +95,7 @@ func (s playedStep) withNames(p part) action.Action {
 
 // joinSlowDisks merges consecutive parts that slow disks by the same factor into one. A dial in the lab sets several
 // disks at once, but that takes one action for each disk.
-func joinSlowDisks(parts []part) (joined []part) {
+func joinSlowDisks(parts []scenario.Statement) (joined []scenario.Statement) {
 	// disks has the members of the last joined part, if that slows disks.
 	var disks []action.Target
 	var first action.SlowDisk
@@ -119,9 +119,9 @@ func joinSlowDisks(parts []part) (joined []part) {
 
 // clauseOf describes p as it would appear in the middle of a title, such as "turn traffic on". A command that is
 // typed for a paused client is only quoted, because the client sends nothing until it wakes up.
-func (r *Run) clauseOf(p part, isClientPaused bool) string {
+func (r *Run) clauseOf(p scenario.Statement, isClientPaused bool) string {
 	name := raftplay.DisplayName(p.Input.Client)
-	switch p.kind() {
+	switch kindOf(p) {
 	case protocol.MoveType:
 		if isClientPaused {
 			return name + " " + quoteCommand(p.Input.Text) + " while paused"
@@ -151,7 +151,9 @@ func (r *Run) clauseOf(p part, isClientPaused bool) string {
 func describeWait(d unit.Time) string { return fmt.Sprintf("wait %g s", time.Duration(d).Seconds()) }
 
 // callsOf returns the calls of etcdctl that a typed command has made up to the position.
-func (r *Run) callsOf(p part) []ctl.Call { return r.shells.Calls(p.Input.Client, p.At, r.world.Now()) }
+func (r *Run) callsOf(p scenario.Statement) []ctl.Call {
+	return r.shells.Calls(p.Input.Client, p.At, r.world.Now())
+}
 
 // maxDescribedCalls is the number of etcdctl calls that a title can list.
 const maxDescribedCalls = 3
@@ -164,10 +166,7 @@ func describeCommand(text string, calls []ctl.Call) string {
 		return "runs a loop"
 	}
 
-	var intents []raftplay.Intent
-	for _, c := range calls {
-		intents = append(intents, intentOf(c))
-	}
+	intents := lists.Map(calls, intentOf)
 	if len(calls) == 0 || len(calls) > maxDescribedCalls || slices.Contains(intents, raftplay.Intent{}) {
 		return quoteCommand(text)
 	}
