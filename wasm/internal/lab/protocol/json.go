@@ -51,20 +51,19 @@ type DeltaEncoder struct{ previous *Frame }
 
 // Encode returns the JSON of the result of f, and of its other fields that have changed.
 func (e *DeltaEncoder) Encode(f *Frame) []byte {
-	fields := map[string]any{}
 	next := reflect.ValueOf(f).Elem()
 	replaceNilSlices(next)
-	// Without members, f has nothing but its result.
-	for i := 0; len(f.Members) > 0 && i < next.NumField(); i++ {
+	fields := map[string]any{"result": f.Result}
+	if len(f.Members) == 0 { // f has nothing but its result
+		return Marshal(&fields)
+	}
+
+	for i := range next.NumField() {
 		value := next.Field(i).Interface()
 		if e.previous == nil || !reflect.DeepEqual(value, reflect.ValueOf(e.previous).Elem().Field(i).Interface()) {
 			fields[next.Type().Field(i).Tag.Get("json")] = value
 		}
 	}
-	if len(f.Members) > 0 {
-		e.previous = f
-	}
-
-	fields["result"] = f.Result
+	e.previous = f
 	return Marshal(&fields)
 }

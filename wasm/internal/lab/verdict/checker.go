@@ -148,16 +148,16 @@ func (c *Checker) fullCheckHorizon(w *raftsim.World) int64 {
 		return logicalTime
 	}
 	if c.endLogicalTime == 0 {
-		c.endLogicalTime = lastLogicalTime(w, w.Record().NumOps(), c.end)
+		c.endLogicalTime = lastLogicalTime(w, c.end)
 	}
 	return max(logicalTime, c.endLogicalTime)
 }
 
-// lastLogicalTime returns the logical time of the last call or return of w's first n operations. It ignores calls and
-// returns after endTime, a simulated time. The result is at least 1.
-func lastLogicalTime(w *raftsim.World, n int, endTime unit.Time) int64 {
+// lastLogicalTime returns the logical time of w's last call or return up to endTime, a simulated time. The result is at
+// least 1.
+func lastLogicalTime(w *raftsim.World, endTime unit.Time) int64 {
 	last := int64(1)
-	for i := range n {
+	for i := range w.Record().NumOps() {
 		op := w.Record().Op(i)
 		if op.Called <= endTime {
 			last = max(last, op.Call)

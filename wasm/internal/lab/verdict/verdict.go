@@ -87,8 +87,7 @@ func (c *Checker) gatherFacts(w *raftsim.World, logicalTime int64, v *check.Verd
 		facts.Store = linearize.Verdict{Reason: check.StoppedAtViolation}
 	}
 
-	skips := c.skips(w)
-	facts.Skips = lists.Last(skips, maxListedSkips)
+	facts.Skips = lists.Last(c.skips(w), maxListedSkips)
 	return facts
 }
 
@@ -116,14 +115,16 @@ func (c *Checker) listGuarantees(w *raftsim.World, logicalTime int64, v *check.V
 		}
 	}
 	for _, name := range names {
+		p := linearize.Property{Name: name}
 		switch {
 		case !wasTested[name]:
-			list = append(list, linearize.Property{Name: name, Reason: "there was nothing to check"})
+			p.Reason = "there was nothing to check"
 		case clientChecksFailed(v): // we reuse v for all later times
-			list = append(list, linearize.Property{Name: name, Reason: check.StoppedAtViolation})
+			p.Reason = check.StoppedAtViolation
 		default:
-			list = append(list, linearize.Property{Name: name, Result: linearize.Holds})
+			p.Result = linearize.Holds
 		}
+		list = append(list, p)
 	}
 	return list
 }

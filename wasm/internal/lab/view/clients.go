@@ -228,10 +228,11 @@ func believesItHoldsLock(c *protocol.Card) bool {
 func lunchIn(request kv.Request, response kv.Response) (written string, revision kv.Revision) {
 	switch request := request.(type) {
 	case kv.PutRequest:
-		if request.Key == raftplay.LunchKey && response != nil {
-			return request.Value, response.At()
-		} else if request.Key == raftplay.LunchKey {
-			return request.Value, 0
+		if response != nil {
+			revision = response.At()
+		}
+		if request.Key == raftplay.LunchKey {
+			return request.Value, revision
 		}
 	case kv.RangeRequest:
 		if read, _ := response.(kv.RangeResponse); len(read.KVs) > 0 && read.KVs[0].Key == raftplay.LunchKey {

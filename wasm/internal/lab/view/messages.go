@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/report/display"
@@ -21,9 +22,10 @@ func Inspect(w *raftsim.World, id int64) *protocol.MessageDetails {
 		return nil
 	}
 
+	x := &flights[i]
 	var m protocol.MessageDetails
 	var f fieldList
-	switch x := &flights[i]; {
+	switch {
 	case x.Message != nil:
 		m.Kind = x.Name.Kind.String()
 		m.Name = x.Name.String()
@@ -50,8 +52,8 @@ func Inspect(w *raftsim.World, id int64) *protocol.MessageDetails {
 		f.add("revision", x.Response.At())
 	}
 
-	f.add("sent", flights[i].Sent)
-	f.add("arrives", flights[i].Arrives)
+	f.add("sent", x.Sent)
+	f.add("arrives", x.Arrives)
 	m.Fields = f
 	return &m
 }
@@ -72,27 +74,27 @@ func (f *fieldList) addPosition(prefix string, p raft.Position) {
 
 // raftMessageFields returns the contents of a message between members, with the names from the paper's
 // figures where they exist.
-func raftMessageFields(x *raftsim.MessageView) fieldList {
-	var f fieldList
+func raftMessageFields(x *raftsim.MessageView) (f fieldList) {
+	sender := raft.Name(x.From)
 	f.add("term", x.Message.MessageTerm())
 	switch m := x.Message.(type) {
 	case *raft.RequestVote:
-		f.add("candidateId", raft.Name(x.From))
+		f.add("candidateId", sender)
 		f.addPosition("last", m.Last)
 		if m.Transfer {
 			f.add("transfer", "the leader requested this election")
 		}
 	case *raft.RequestPreVote:
-		f.add("candidateId", raft.Name(x.From))
+		f.add("candidateId", sender)
 		f.addPosition("last", m.Last)
 	case *raft.RequestVoteReply:
 		f.add("voteGranted", m.Granted)
 	case *raft.RequestPreVoteReply:
 		f.add("voteGranted", m.Granted)
 	case *raft.AppendEntries:
-		f.add("leaderId", raft.Name(x.From))
+		f.add("leaderId", sender)
 		f.addPosition("prev", m.Prev)
-		f.add("entries", cmp.Or(formatFirst(m.Entries, formatEntry), "none (heartbeat)"))
+		f.add("entries", cmp.Or(formatEntries(m.Entries), "none (heartbeat)"))
 		f.add("leaderCommit", m.Commit)
 		f.add("round", m.Round)
 	case *raft.AppendEntriesReply:
@@ -106,12 +108,12 @@ func raftMessageFields(x *raftsim.MessageView) fieldList {
 		}
 		f.addReplyHeader(m.ReplyHeader)
 	case *raft.Ping:
-		f.add("leaderId", raft.Name(x.From))
+		f.add("leaderId", sender)
 		f.add("round", m.Round)
 	case *raft.PingReply:
 		f.addReplyHeader(m.ReplyHeader)
 	case *raft.InstallSnapshot:
-		f.add("leaderId", raft.Name(x.From))
+		f.add("leaderId", sender)
 		f.add("lastIncludedIndex", m.Snapshot.Last.Index)
 		f.add("lastIncludedTerm", m.Snapshot.Last.Term)
 		f.add("offset", m.Offset)
@@ -149,23 +151,18 @@ func formatRequestID(id raft.RequestID) string {
 	return fmt.Sprintf("number %d of %s", id.Sequence, raft.Name(id.Member))
 }
 
-// formatFirst lists the first few items, and counts the rest.
-func formatFirst[T any](items []T, format func(*T) string) string {
+// formatEntries lists the first few entries, and counts the rest.
+func formatEntries(entries []raft.Entry) string {
 	const limit = 6
-	var parts []string
-	for i := range min(limit, len(items)) {
-		parts = append(parts, format(&items[i]))
-	}
-
-	text := strings.Join(parts, ", ")
-	if more := len(items) - limit; more > 0 {
+	text := strings.Join(lists.Map(lists.First(entries, limit), formatEntry), ", ")
+	if more := len(entries) - limit; more > 0 {
 		text += fmt.Sprintf(" and %d more", more)
 	}
 	return text
 }
 
 // formatEntry returns the position and the label of e.
-func formatEntry(e *raft.Entry) string {
-	label, _ := display.FormatEntry(e)
+func formatEntry(e raft.Entry) string {
+	label, _ := display.FormatEntry(&e)
 	return fmt.Sprintf("%v %s", e.Position(), label.Long)
 }

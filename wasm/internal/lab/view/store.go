@@ -88,9 +88,7 @@ func (m memberStore) Watch(_ context.Context, request watch.CreateRequest, recei
 		return err
 	}
 	for _, events := range changes {
-		response := watch.Response{Events: events}
-		response.Revision = store.Revision()
-		if !receive(response) {
+		if !receive(watch.Response{Revision: store.Revision(), Events: events}) {
 			break
 		}
 	}
@@ -98,7 +96,8 @@ func (m memberStore) Watch(_ context.Context, request watch.CreateRequest, recei
 }
 
 func (m memberStore) Status(context.Context) (ctl.Status, error) {
-	return ctl.Status{Revision: m.world.Store(m.id).Revision(), Compacted: m.world.Store(m.id).Compacted()}, nil
+	store := m.world.Store(m.id)
+	return ctl.Status{Revision: store.Revision(), Compacted: store.Compacted()}, nil
 }
 
 func (memberStore) Defragment(context.Context) error { return nil }

@@ -142,8 +142,7 @@ func (o *operation) runTrial(ctx context.Context, t Trial) *attemptResult {
 	request, _ := json.Marshal(t) // it is plain data
 	o.output(request)
 
-	r := &attemptResult{}
-	r.Seed = t.Seed
+	r := &attemptResult{Seed: t.Seed}
 	o.forward(ctx, func(response []byte) error {
 		var a Attempt
 		hasRun := json.Unmarshal(response, &a) == nil && json.Unmarshal([]byte(a.Result), &r.Result) == nil
