@@ -173,8 +173,7 @@ func (c *Core) requireLeader(request raft.RequestID) bool {
 
 // append proposes e to RawNode, and refuses request if RawNode drops the proposal.
 func (c *Core) append(request raft.RequestID, e *pb.Entry) {
-	m := &pb.Message{Type: pb.MsgProp.Enum(), From: new(uint64(c.config.ID)), Entries: []*pb.Entry{e}}
-	if err := c.node.Step(m); err == nil {
+	if err := c.node.Step(proposal(c.config.ID, e)); err == nil {
 		return
 	}
 
@@ -186,6 +185,11 @@ func (c *Core) append(request raft.RequestID, e *pb.Entry) {
 	}
 }
 
+// proposal returns the MsgProp with which a member proposes e.
+func proposal(from raft.ID, e *pb.Entry) *pb.Message {
+	return &pb.Message{Type: pb.MsgProp.Enum(), From: new(uint64(from)), Entries: []*pb.Entry{e}}
+}
+
 // refuse adds a rejection of request to c.out, the result of the current Step, with reason and the leader's ID.
 func (c *Core) refuse(request raft.RequestID, reason raft.RefusalReason) {
 	c.out.Refused = append(c.out.Refused, raft.Refusal{Request: request, Reason: reason, Leader: c.Leader()})
@@ -193,12 +197,7 @@ func (c *Core) refuse(request raft.RequestID, reason raft.RefusalReason) {
 
 // read requests a read index. A follower forwards the request if Options.Forward is set.
 func (c *Core) read(request raft.RequestID) {
-	switch {
-	case c.Leader() == 0:
-		c.refuse(request, raft.NoLeader)
-	case c.Role() != raft.Leader && !c.config.Options.Forward:
-		c.refuse(request, raft.NotLeader)
-	default:
+	if mayForward := c.config.Options.Forward && c.Leader() != 0; mayForward || c.requireLeader(request) {
 		c.reads = append(c.reads, request)
 		c.requestReadIndex(toEtcd(c.config.ID, c.config.ID, &raft.ReadIndex{Request: request}))
 	}
@@ -271,8 +270,7 @@ func (c *Core) receive(senderID raft.ID, m raft.Message) {
 		// A follower that forwards a proposal relies on it being appended at most once, and only in term m.Term.
 		if m.Term == c.Term() && c.Role() == raft.Leader && !c.forwarded[m.Request] {
 			c.forwarded[m.Request] = true
-			entries := []*pb.Entry{{Data: encodeCommand(m.Request, m.Data)}}
-			c.stepNode(&pb.Message{Type: pb.MsgProp.Enum(), From: new(uint64(senderID)), Entries: entries})
+			c.stepNode(proposal(senderID, &pb.Entry{Data: encodeCommand(m.Request, m.Data)}))
 		}
 		return
 	case *raft.ReadIndex:

@@ -42,8 +42,9 @@ func (c *Core) toCastaway(m *pb.Message) raft.Message {
 		return &raft.Ping{Term: term, Round: decodeContext(m.Context), Sent: time.Duration(commit)}
 	case pb.MsgHeartbeatResp:
 		// Match carries the applied index here; see recordFollowerApplied.
-		header := raft.ReplyHeader{Round: decodeContext(m.Context), Sent: heartbeatMark}
-		return &raft.AppendEntriesReply{Term: term, Success: true, Match: c.durableApplied(), ReplyHeader: header}
+		return &raft.AppendEntriesReply{
+			Term: term, Success: true, Match: c.durableApplied(), Round: decodeContext(m.Context), Sent: heartbeatMark,
+		}
 	case pb.MsgSnap:
 		// RawNode always sends the storage's newest snapshot.
 		return &raft.InstallSnapshot{Term: term, Snapshot: c.snapshot, Length: c.snapshot.Size}

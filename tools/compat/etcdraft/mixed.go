@@ -27,8 +27,7 @@ func (c *Core) receiveFromCastaway(senderID raft.ID, m raft.Message) {
 	case *raft.Ping:
 		c.stepHeartbeat(senderID, m.Term, m.Round, m.Sent)
 	case *raft.PingReply:
-		header := raft.ReplyHeader{Round: m.Round, Sent: heartbeatMark}
-		c.receive(senderID, &raft.AppendEntriesReply{Term: m.Term, Success: true, ReplyHeader: header})
+		c.receive(senderID, &raft.AppendEntriesReply{Term: m.Term, Success: true, Round: m.Round, Sent: heartbeatMark})
 	case *raft.InstallSnapshot:
 		c.receiveChunk(senderID, m)
 		c.stepHeartbeat(senderID, m.Term, m.Round, m.Sent)
@@ -65,8 +64,7 @@ func (c *Core) receiveChunk(from raft.ID, m *raft.InstallSnapshot) {
 		c.receive(from, &whole)
 	} else if m.Term == c.Term() {
 		reply := &raft.InstallSnapshotReply{
-			Term: m.Term, Checksum: m.Snapshot.Checksum, Offset: whole.Length,
-			ReplyHeader: raft.ReplyHeader{Sent: m.Sent},
+			Term: m.Term, Checksum: m.Snapshot.Checksum, Offset: whole.Length, Sent: m.Sent,
 		}
 		c.out.Sends = append(c.out.Sends, raft.Send{To: from, After: c.pendingWrite(c.lastWrite), Message: reply})
 	}
