@@ -1,7 +1,6 @@
 package main
 
 import (
-	"encoding/binary"
 	"fmt"
 	"slices"
 )
@@ -31,7 +30,7 @@ const (
 func shrinkCode(section []byte) ([]byte, error) {
 	r := reader{b: section}
 	n := r.uint()
-	out := binary.AppendUvarint(nil, uint64(n))
+	out := uvarint(n)
 	for k := range n {
 		body := r.bytes(r.uint())
 		if r.err != nil {

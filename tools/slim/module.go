@@ -178,7 +178,7 @@ func (m memory) encode() []byte {
 		body = appendInt(append(body, 0, opI32Const), int64(address))
 		body = appendSized(append(body, opEnd), bytes.TrimRight(segment, "\x00"))
 	}
-	return append(binary.AppendUvarint(nil, uint64(count)), body...)
+	return append(uvarint(count), body...)
 }
 
 // appendSized appends the length of content, and content.

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/castaway-kv/castaway/fuzz/experiment"
+	"github.com/castaway-kv/castaway/internal/english"
 )
 
 const measuresPath = root + "/web/src/engine/measures.ts"
@@ -53,7 +54,7 @@ func formatMeasures() []byte {
 func formatCamelCase(name string) string {
 	words := strings.Split(name, "-")
 	for i := 1; i < len(words); i++ {
-		words[i] = strings.ToUpper(words[i][:1]) + words[i][1:]
+		words[i] = english.Capitalize(words[i])
 	}
 	return strings.Join(words, "")
 }
