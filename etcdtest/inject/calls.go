@@ -104,7 +104,7 @@ func (r *round) injectCallFaults(stream int, k callFault) {
 		if inject != nil && r.admit(number, k.kind, call.Text+details, 0) {
 			inject()
 		} else {
-			call.Release(simserver.CallFault{})
+			call.Pass()
 		}
 	}
 }
@@ -135,9 +135,7 @@ func (*round) lostRequest(_ *generator, call *simserver.HeldCall) (string, func(
 
 func (*round) slowResponse(g *generator, call *simserver.HeldCall) (string, func()) {
 	delay := g.length() / 2
-	return formatDelay(delay), func() {
-		call.Release(delayResponse(delay))
-	}
+	return formatDelay(delay), func() { call.Release(delayResponse(delay)) }
 }
 
 // lateWrite holds a write until its client has given up, whatever its deadline. It releases the write once the program

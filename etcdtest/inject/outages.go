@@ -168,7 +168,7 @@ func (r *round) injectStartupOutage() {
 	number, rng := r.newRNG(0, 0)
 	f := r.newGenerator(rng).startupOutage()
 	f.Kind = faults.StartupOutage
-	isInjected := r.injectOutage(number, f, func() { call.Release(simserver.CallFault{}) })
+	isInjected := r.injectOutage(number, f, call.Pass)
 
 	// A client may connect long before the program uses it. The outage has then met no request, and does not count as a
 	// test. But a client that was waiting sends its call only after its backoff, so give it time.

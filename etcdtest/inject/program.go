@@ -96,7 +96,7 @@ func (r *round) suspendWriter() {
 	if call == nil {
 		return
 	}
-	release := sync.OnceFunc(func() { call.Release(simserver.CallFault{}) })
+	release := sync.OnceFunc(call.Pass)
 	defer release()
 
 	g := r.newGenerator(rng)
@@ -139,7 +139,7 @@ func (r *round) awaitNextWrite() {
 	ctx, cancel := context.WithTimeout(r.transient, patience)
 	defer cancel()
 	if call := r.Hold(ctx, isWriteWithoutLease, 0, lowestPriority); call != nil {
-		call.Release(simserver.CallFault{})
+		call.Pass()
 		r.sleep(commitTime)
 	}
 }

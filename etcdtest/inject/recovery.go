@@ -73,7 +73,7 @@ func (r *round) strikeAgain(index int, first outage) {
 
 	if call := r.holdTarget(ctx, target, skip, math.MaxInt); call != nil {
 		f.Trigger = call.Text
-		r.injectOutage(number, f, func() { call.Release(simserver.CallFault{}) })
+		r.injectOutage(number, f, call.Pass)
 	}
 	r.sleep(time.Until(end)) // so that later outages don't depend on the call
 }

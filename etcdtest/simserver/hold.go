@@ -148,6 +148,9 @@ func (h *HeldCall) Release(fault CallFault) {
 	})
 }
 
+// Pass releases the call without a fault.
+func (h *HeldCall) Pass() { h.Release(CallFault{}) }
+
 // Disconnect closes the connection on which the call has come.
 func (h *HeldCall) Disconnect() {
 	c := h.member.cluster

@@ -48,5 +48,5 @@ func (h *HeldCall) CompactAndRelease() {
 		c.RecordFault(h.Text+": the stream waits", h.Client)
 	}
 	_ = c.Apply(PassRevisions, Compact) // they return no errors
-	h.Release(CallFault{})
+	h.Pass()
 }

@@ -87,7 +87,7 @@ func (f *fault) strikeWatch(span kv.Span) {
 		case f.shot.IsVariant: // compact when an event is on its way, so that the watcher is sure to miss one
 			whenHeld(simserver.Events, func(held *simserver.HeldCall) {
 				f.compactBehindWatch(span)
-				held.Release(simserver.CallFault{})
+				held.Pass()
 			})
 		case f.sleep(time.Second):
 			f.compactBehindWatch(span)
