@@ -51,7 +51,7 @@ func isClientName(name string) bool {
 	return err == nil && action.CheckClientName(name) == nil
 }
 
-// addSlot adds a simulated client for x. It skips the names that the world already has, for example from a scenario.
+// addSlot adds an idle simulated client for x. It skips the names that the world already has, such as a scenario's.
 func (c *Cluster) addSlot(x *clientSlots) error {
 	name := x.base
 	for {
@@ -67,6 +67,7 @@ func (c *Cluster) addSlot(x *clientSlots) error {
 	err := c.world.Driver().AddClient(raftsim.Client{Name: name, Manual: true, Timeout: c.requestTimeout})
 	if err == nil {
 		c.simulatedNames[name] = true
+		x.free = append(x.free, len(x.names))
 		x.names = append(x.names, name)
 	}
 	return err
@@ -99,31 +100,23 @@ func (c *Cluster) Join(client string) error {
 		if c.clients[client] != nil {
 			return nil
 		}
-		// Acquiring a slot creates the first simulated client, which stays after its release.
-		number, err := c.acquireSlot(client)
-		if err == nil {
-			c.releaseSlot(client, number)
-		}
+		_, err := c.withFreeSlot(client)
 		return err
 	})
 }
 
-// acquireSlot reserves an idle simulated client (slot) for one request or watch of the real client clientName. It adds
-// a slot if all are busy. It returns the slot's number.
-func (c *Cluster) acquireSlot(clientName string) (int, error) {
-	x := c.clients[clientName]
+// withFreeSlot returns the slots of a real client, after adding one if all are busy.
+func (c *Cluster) withFreeSlot(client string) (*clientSlots, error) {
+	x := c.clients[client]
 	if x == nil {
-		x = newClientSlots(clientName)
-		c.clients[clientName] = x
+		x = newClientSlots(client)
+		c.clients[client] = x
 	}
 
 	if len(x.free) > 0 {
-		number := x.free[0]
-		x.free = x.free[1:]
-		return number, nil
+		return x, nil
 	}
-	err := c.addSlot(x)
-	return len(x.names) - 1, err
+	return x, c.addSlot(x)
 }
 
 // expandToSlots turns a pause or disconnect of a real client into one action for each simulated client (slot) that
@@ -166,16 +159,17 @@ func (c *Cluster) slotNames(client string) []string {
 func (c *Cluster) startInSlot(
 	client string, startTime unit.Time, sub subscriber, command func(name string) action.Action,
 ) (string, error) {
-	number, err := c.acquireSlot(client)
+	x, err := c.withFreeSlot(client)
 	if err != nil {
 		return "", err
 	}
 
-	name := c.clients[client].names[number]
+	number := x.free[0]
+	name := x.names[number]
 	if err := c.world.Schedule(action.Scheduled{At: startTime, Action: command(name)}); err != nil {
-		c.releaseSlot(client, number)
 		return "", err
 	}
+	x.free = x.free[1:]
 	c.subscriptions[name] = &subscription{sub, client, number}
 	return name, nil
 }
@@ -190,17 +184,12 @@ type subscription struct {
 
 // unsubscribe stops routing the events of the named simulated client, and frees that client for another request.
 func (c *Cluster) unsubscribe(name string) {
-	if x := c.subscriptions[name]; x != nil {
+	if sub := c.subscriptions[name]; sub != nil {
 		delete(c.subscriptions, name)
-		c.releaseSlot(x.client, x.slot)
+		x := c.clients[sub.client]
+		i, _ := slices.BinarySearch(x.free, sub.slot)
+		x.free = slices.Insert(x.free, i, sub.slot)
 	}
-}
-
-// releaseSlot marks the real client's simulated client (slot) with the given number as idle.
-func (c *Cluster) releaseSlot(client string, number int) {
-	x := c.clients[client]
-	i, _ := slices.BinarySearch(x.free, number)
-	x.free = slices.Insert(x.free, i, number)
 }
 
 // LabelKey is the gRPC metadata key for a label that orders the requests which one client sends at the same instant.
