@@ -3,7 +3,6 @@ package simserver
 import (
 	"context"
 	"slices"
-	"time"
 
 	"github.com/castaway-kv/castaway/kv/auth"
 	"github.com/castaway-kv/castaway/raft"
@@ -16,12 +15,8 @@ import (
 // Authenticator returns what the member's api.Config needs for logins: the cluster's passwords, and its simple tokens.
 // The simulation sees neither, only the auth.Caller of each request.
 func (m *Member) Authenticator() *authn.Authenticator {
-	return &authn.Authenticator{Tokens: m.cluster.tokens.At(m.id), Passwords: &m.cluster.passwords}
+	return &authn.Authenticator{Tokens: memberTokens{m.cluster.tokens, m.id}, Passwords: &m.cluster.passwords}
 }
-
-// SetTokenTTL sets how long a member accepts a token that is not used there, like etcd's --auth-token-ttl. The default
-// is five minutes.
-func (c *Cluster) SetTokenTTL(ttl time.Duration) { c.tokens.SetTTL(ttl) }
 
 // awaitLogin waits until the member knows the users and roles with which the token of a call was issued. Like etcd, a
 // member that lags must not deny a new user.

@@ -8,8 +8,6 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
-	"github.com/castaway-kv/castaway/internal/lists"
-	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/reconfig"
@@ -90,11 +88,6 @@ func translateRefusal(err error) error {
 	return err
 }
 
-// without returns a copy of members that lacks id.
-func without(members []raft.ID, id raft.ID) []raft.ID {
-	return lists.Without(members, func(other raft.ID) bool { return other == id })
-}
-
 // Add enters a new member with an ID above lastID, and returns the action that adds it to the cluster.
 func (v memberView) Add(lastID raft.ID, peerURLs []string, learner bool) (raft.ID, action.Action, error) {
 	// Additions that are not yet committed count too.
@@ -138,32 +131,4 @@ func (v memberView) isPeerURLTaken(self raft.ID, urls []string) bool {
 		}
 	}
 	return false
-}
-
-// Remove returns the action that removes a member.
-func (v memberView) Remove(id raft.ID) (action.Action, error) {
-	if !v.Config.IsMember(id) {
-		return nil, kv.ErrMemberNotFound
-	}
-	return action.Reconfigure{Remove: targets(id)}, nil
-}
-
-// Promote returns the action that promotes a learner. leader is the state of a leader that can reach it, or zero.
-func (v memberView) Promote(id raft.ID, leader raft.State) (action.Action, error) {
-	if err := v.MayPromote(id, leader); err != nil {
-		return nil, err
-	}
-	return action.Reconfigure{Promote: targets(id)}, nil
-}
-
-// Update changes the peer URLs of a member. They are only names, so no member becomes unreachable.
-func (v memberView) Update(id raft.ID, peerURLs []string) error {
-	switch {
-	case !v.Config.IsMember(id):
-		return kv.ErrMemberNotFound
-	case v.isPeerURLTaken(id, peerURLs):
-		return rpctypes.ErrGRPCPeerURLExist
-	}
-	v.Entry(id).PeerURLs = peerURLs
-	return nil
 }

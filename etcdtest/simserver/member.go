@@ -9,7 +9,6 @@ import (
 
 	"github.com/castaway-kv/castaway/kv/machine"
 	"github.com/castaway-kv/castaway/raft"
-	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/raftsim/unit"
@@ -292,17 +291,13 @@ func (m *Member) isConnected(id raft.ID, duration unit.Time) bool {
 // State implements backend.Backend. It returns a copy of the member's state machine, or server.ErrStopped while the
 // member is down.
 func (m *Member) State(ctx context.Context) (state *machine.Machine, err error) {
-	err = server.ErrStopped
-	m.orLeader(ctx).withReplica(func(r *replica.Replica) {
-		state = r.Machine().CloneState()
-		err = nil
-	})
+	err = m.orLeader(ctx).withReplica(func(r *replica.Replica) { state = r.Machine().CloneState() })
 	return state, err
 }
 
 // Status implements backend.Backend. It returns the zero value while the member is down.
 func (m *Member) Status() (s server.Status) {
-	m.withReplica(func(r *replica.Replica) {
+	_ = m.withReplica(func(r *replica.Replica) { // the zero status says that the member is down
 		core := r.Node()
 		state := r.Machine()
 		s = server.Status{
@@ -320,13 +315,16 @@ func (m *Member) isLearner(r *replica.Replica) bool {
 	return slices.Contains(r.Members().Learners, m.id)
 }
 
-// withReplica calls f with the member's replica, unless the member is down.
-func (m *Member) withReplica(f func(*replica.Replica)) {
-	m.cluster.Observe(func(w *raftsim.World) {
+// withReplica calls f with the member's replica, or returns server.ErrStopped if the member is down.
+func (m *Member) withReplica(f func(*replica.Replica)) error {
+	err := server.ErrStopped
+	m.cluster.Locked(func() {
 		if m.up {
-			f(w.Replica(m.id))
+			f(m.cluster.world.Replica(m.id))
+			err = nil
 		}
 	})
+	return err
 }
 
 // Identity implements backend.Backend. The ID of member S1 is 1.

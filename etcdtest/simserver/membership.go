@@ -9,6 +9,7 @@ import (
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	"go.etcd.io/etcd/client/pkg/v3/types"
 
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
@@ -39,12 +40,8 @@ func (m *Member) Members(ctx context.Context, linearizable bool) (list []api.Mem
 		}
 	}
 
-	// withReplica replaces this error unless the member is down.
-	err = server.ErrStopped
-	m = m.orLeader(ctx)
-	m.withReplica(func(r *replica.Replica) {
+	err = m.orLeader(ctx).withReplica(func(r *replica.Replica) {
 		list = m.cluster.roster.directory.Describe(r.Members())
-		err = nil
 	})
 	return list, err
 }
@@ -93,8 +90,13 @@ func (m *Member) RemoveMember(ctx context.Context, member uint64) ([]api.Member,
 	return m.changeMembers(ctx, memberChange{
 		name:     fmt.Sprint("remove ", id),
 		precheck: func(v memberView) error { return v.MayRemove(id) },
-		plan:     func(v memberView) (action.Action, error) { return v.Remove(id) },
-		isDone:   func(config raft.Configuration) bool { return !config.IsMember(id) },
+		plan: func(v memberView) (action.Action, error) {
+			if !v.Config.IsMember(id) {
+				return nil, kv.ErrMemberNotFound
+			}
+			return action.Reconfigure{Remove: targets(id)}, nil
+		},
+		isDone: func(config raft.Configuration) bool { return !config.IsMember(id) },
 	})
 }
 
@@ -105,21 +107,34 @@ func (m *Member) PromoteMember(ctx context.Context, member uint64) ([]api.Member
 	return m.changeMembers(ctx, memberChange{
 		name: fmt.Sprint("promote ", id),
 		plan: func(v memberView) (action.Action, error) {
-			var state raft.State
+			var state raft.State // stays zero unless there is a leader that can reach the learner
 			if leader := c.world.Leader(); leader != 0 && v.Config.IsMember(id) && c.member(leader).isConnected(id, 0) {
 				state = c.world.Replica(leader).Node().State()
 			}
-			return v.Promote(id, state)
+			if err := v.MayPromote(id, state); err != nil {
+				return nil, err
+			}
+			return action.Reconfigure{Promote: targets(id)}, nil
 		},
 		isDone: func(config raft.Configuration) bool { return config.IsVoter(id) || !config.IsMember(id) },
 	})
 }
 
-// UpdateMember implements api.ClusterBackend.
+// UpdateMember implements api.ClusterBackend. Peer URLs are only names, so no member becomes unreachable.
 func (m *Member) UpdateMember(ctx context.Context, member uint64, peerURLs []string) ([]api.Member, error) {
+	id := memberID(member)
 	return m.changeMembers(ctx, memberChange{
-		name:   fmt.Sprint("update ", member, peerURLs),
-		plan:   func(v memberView) (action.Action, error) { return nil, v.Update(memberID(member), peerURLs) },
+		name: fmt.Sprint("update ", member, peerURLs),
+		plan: func(v memberView) (action.Action, error) {
+			switch {
+			case !v.Config.IsMember(id):
+				return nil, kv.ErrMemberNotFound
+			case v.isPeerURLTaken(id, peerURLs):
+				return nil, rpctypes.ErrGRPCPeerURLExist
+			}
+			v.Entry(id).PeerURLs = peerURLs
+			return nil, nil // the simulation has nothing to change
+		},
 		isDone: func(raft.Configuration) bool { return true },
 	})
 }
@@ -167,7 +182,7 @@ func (m *Member) changeMembers(ctx context.Context, change memberChange) (list [
 		if r != nil {
 			config = r.Members()
 		} else { // the member has been removed
-			config.Voters = without(config.Voters, m.id)
+			config.Voters = lists.Without(config.Voters, func(id raft.ID) bool { return id == m.id })
 		}
 		if !change.isDone(config) {
 			return false

@@ -141,7 +141,7 @@ func (p *Ports) open(m *Member, number int) (err error) {
 	if p.config.TLS != nil {
 		scheme = "https://"
 	}
-	m.entry.ClientURLs = []string{scheme + net.JoinHostPort(host, strconv.Itoa(m.port.Number()))}
+	m.entry.ClientURLs = []string{scheme + net.JoinHostPort(host, strconv.Itoa(m.port.address.Port))}
 	m.port.SetOpen(m.isListening())
 	return nil
 }

@@ -22,13 +22,11 @@ import (
 	"github.com/castaway-kv/castaway/server/frontend"
 )
 
-// etcdTimeout returns the time after which etcd gives up a request.
-func etcdTimeout(c *raftsim.Config) unit.Time { return 5*unit.Second + 2*c.Timing.Election.Min }
-
 // requestTimeout returns the time after which a request without a response fails. It adds the longest round trip to
-// etcdTimeout, so that the error of a member that has waited for a leader arrives first.
+// etcd's own timeout, so that the error of a member that has waited for a leader arrives first.
 func requestTimeout(c *raftsim.Config) unit.Time {
-	return min(etcdTimeout(c)+2*c.Network.Latency.Max+unit.Microsecond, unit.MaxDuration)
+	etcdTimeout := 5*unit.Second + 2*c.Timing.Election.Min
+	return min(etcdTimeout+2*c.Network.Latency.Max+unit.Microsecond, unit.MaxDuration)
 }
 
 // errConnectionLost is returned for a request whose member stops before it responds.

@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"path"
-	"strings"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
@@ -171,7 +170,7 @@ func clientOf(e *trace.Event) string {
 }
 
 // isAboutSlot reports whether e only repeats, for a further slot, what has happened to a real client.
-func isAboutSlot(e *trace.Event) bool { return strings.Contains(clientOf(e), "/") }
+func isAboutSlot(e *trace.Event) bool { return isFurtherSlot(clientOf(e)) }
 
 // recordEntry records the effect of an entry that has been applied for the first time.
 func (c *Cluster) recordEntry(e *trace.Event) {

@@ -30,9 +30,6 @@ func listenTCP(host string, number int, serve func(net.Listener)) (*tcpPort, err
 	return &tcpPort{address: l.Addr().(*net.TCPAddr), serve: serve, listener: l}, nil
 }
 
-// Number returns the port's number.
-func (p *tcpPort) Number() int { return p.address.Port }
-
 // SetOpen makes the port accept or refuse connections. If another program has taken the address in the meantime, the
 // port stays closed, and the next call tries again.
 func (p *tcpPort) SetOpen(open bool) {

@@ -39,11 +39,12 @@ func newTokenTable() *tokenTable {
 	return &tokenTable{ttl: authn.DefaultTTL, sessions: map[string]*session{}, forgotten: map[raft.ID]int{}}
 }
 
-// SetTTL sets how long a member accepts a token that is not used there.
-func (t *tokenTable) SetTTL(ttl time.Duration) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	t.ttl = ttl
+// SetTokenTTL sets how long a member accepts a token that is not used there, like etcd's --auth-token-ttl. The default
+// is five minutes.
+func (c *Cluster) SetTokenTTL(ttl time.Duration) {
+	c.tokens.mu.Lock()
+	defer c.tokens.mu.Unlock()
+	c.tokens.ttl = ttl
 }
 
 // HasIssued reports whether there has been a login.
@@ -67,9 +68,7 @@ func (t *tokenTable) ForgetEverywhere() {
 	clear(t.sessions)
 }
 
-// At returns the tokens as one member sees them.
-func (t *tokenTable) At(member raft.ID) authn.Tokens { return memberTokens{t, member} }
-
+// memberTokens are the tokens as one member sees them.
 type memberTokens struct {
 	*tokenTable
 	member raft.ID
