@@ -39,13 +39,13 @@ func (h *history) arrange(subject *client, cited []citation) (list []steps.Citat
 	return list
 }
 
-func newCitation(at moment, actor, text string) citation {
-	return citation{Fact: steps.FactID(at + 1), Actor: actor, Text: text, at: at}
+// newCitation cites the fact at a moment. lines is nil if no line of the program has caused it.
+func (h *history) newCitation(at moment, actor, text string, lines []steps.Line) citation {
+	return citation{Fact: steps.FactID(at + 1), Actor: actor, Text: text, Line: h.lineOf(lines), at: at}
 }
 
 func (h *history) cite(at moment, about *call, text string) citation {
-	c := newCitation(at, about.Client, text)
-	c.Line = h.lineOf(about.shownLines)
+	c := h.newCitation(at, about.Client, text, about.shownLines)
 	c.call = about
 	return c
 }
@@ -100,25 +100,24 @@ func (h *history) citeCall(c *call) citation {
 
 func (h *history) formatRequest(c *call) string {
 	const maxRequestRunes = 56
-	recipe := c.Recipe
-	if recipe == steps.STM { // its reads and compares are the point
-		return recipe + ": " + clip(h.leases.FormatRequest(c.Body), maxRequestRunes)
+	request := clip(h.leases.FormatRequest(c.Body), maxRequestRunes)
+	switch {
+	case c.Recipe == "":
+		return request
+	case c.Recipe == steps.STM: // its reads and compares are the point
+		return c.Recipe + ": " + request
+	case len(c.changes) == 0:
+		return c.Recipe
 	}
 
-	if recipe != "" && len(c.changes) > 0 {
-		x := c.changes[0]
-		verb := " writes "
-		if !x.isPut() {
-			verb = " deletes "
-		} else if x.KV.Version == 1 {
-			verb = " creates "
-		}
-		return recipe + verb + h.key(x)
+	x := c.changes[0]
+	verb := " writes "
+	if !x.isPut() {
+		verb = " deletes "
+	} else if x.KV.Version == 1 {
+		verb = " creates "
 	}
-	if recipe != "" {
-		return recipe
-	}
-	return clip(h.leases.FormatRequest(c.Body), maxRequestRunes)
+	return c.Recipe + verb + h.key(x)
 }
 
 func (h *history) formatResult(c *call) string {
@@ -165,7 +164,7 @@ func (h *history) citeChange(x *change) citation {
 }
 
 func (h *history) citeExpiry(at moment, what string) citation {
-	c := newCitation(at, "etcd", what+" expires")
+	c := h.newCitation(at, "etcd", what+" expires", nil)
 	c.IsFault = h.record.Facts[at].What.(steps.Expired).IsFault
 	return c
 }
@@ -188,9 +187,8 @@ func (h *history) citeHolder(c *claim) citation {
 
 func (h *history) citeTouch(at moment, client string) citation {
 	touch := h.touchAt(at)
-	c := newCitation(at, client, fmt.Sprintf("touches %s with token %d", h.short(touch.Resource), touch.Token))
-	c.Line = h.lineOf(touch.Lines)
-	return c
+	text := fmt.Sprintf("touches %s with token %d", h.short(touch.Resource), touch.Token)
+	return h.newCitation(at, client, text, touch.Lines)
 }
 
 func (h *history) citeWatch(w *watcher) citation {
@@ -202,10 +200,7 @@ func (h *history) citeWatch(w *watcher) citation {
 	if at == never {
 		at = w.requested
 	}
-
-	c := newCitation(at, w.Client, text)
-	c.Line = h.lineOf(w.Lines)
-	return c
+	return h.newCitation(at, w.Client, text, w.Lines)
 }
 
 func (h *history) citeWatchEnd(w *watcher) citation {
@@ -213,9 +208,7 @@ func (h *history) citeWatchEnd(w *watcher) citation {
 	if w.problem != "" {
 		text = "its watch ends: " + w.problem
 	}
-	c := newCitation(w.ended, w.Client, text)
-	c.Line = h.lineOf(w.Lines)
-	return c
+	return h.newCitation(w.ended, w.Client, text, w.Lines)
 }
 
 // citeEnd describes the state of a client when it was last known to be alive.

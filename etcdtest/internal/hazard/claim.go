@@ -147,9 +147,8 @@ func (c *claim) revocationAfter(m moment) *call {
 // attemptsClaim reports whether a transaction tries to create a claim. Without line numbers, that's all that
 // distinguishes another attempt from the client's other transactions.
 func (c *call) attemptsClaim() bool {
-	return slices.ContainsFunc(operationsOf(c.Body), func(operation kv.Request) bool {
-		put, ok := operation.(kv.PutRequest)
-		return ok && put.Lease != 0 && c.reads(put.Key)
+	return slices.ContainsFunc(operationsOf[kv.PutRequest](c.Body), func(put kv.PutRequest) bool {
+		return put.Lease != 0 && c.reads(put.Key)
 	})
 }
 
@@ -158,8 +157,7 @@ func (c *claim) findLock() kv.Span {
 	const maxCalls = 8
 	calls := c.by.client.callsAfter(c.by.sent - 1)
 	for _, next := range slices.Concat(c.acquisition, lists.First(calls, maxCalls)) {
-		for _, operation := range operationsOf(next.Body) {
-			read, _ := operation.(kv.RangeRequest)
+		for _, read := range operationsOf[kv.RangeRequest](next.Body) {
 			isByAge := read.Target == kv.SortByCreate || read.MaxCreateRevision > 0
 			if isByAge && read.End != "" && read.Contains(c.key()) {
 				return read.Span

@@ -67,7 +67,7 @@ func (h *history) citeFault(at moment) citation {
 	const maxFaultRunes = 90
 	f := h.faultAt(at)
 	text := h.leases.NameIn(callSite.ReplaceAllString(f.Step.Title, ""))
-	c := newCitation(at, "fault", clip(text, maxFaultRunes))
+	c := h.newCitation(at, "fault", clip(text, maxFaultRunes), nil)
 	c.IsFault = true
 	if target := h.byRequest[f.Target]; target != nil {
 		c.Line = h.lineOf(target.shownLines)

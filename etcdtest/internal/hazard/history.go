@@ -116,10 +116,10 @@ func newHistory(record steps.Record) *history {
 		at := moment(i)
 		switch f := fact.What.(type) {
 		case steps.Sent:
-			h.byRequest[f.Request] = h.addCall(f.Request, at)
+			h.addCall(f.Request, at)
 		case steps.Applied:
 			if h.byRequest[f.Request] == nil { // the member couldn't tell which call this was
-				h.byRequest[f.Request] = h.addCall(f.Request, at)
+				h.addCall(f.Request, at)
 			}
 			h.apply(h.byRequest[f.Request], f, at)
 		case steps.Returned:
@@ -162,11 +162,12 @@ func (h *history) sender(from *steps.Origin, now moment) *client {
 	return x
 }
 
-func (h *history) addCall(request *steps.Request, at moment) *call {
+func (h *history) addCall(request *steps.Request, at moment) {
 	c := &call{
 		Request: request, client: h.sender(&request.Origin, at), shownLines: request.Lines,
 		sent: at, applied: never, returned: never, fault: never,
 	}
+	h.byRequest[request] = c
 	if renewal, ok := c.Body.(kv.LeaseKeepAliveRequest); ok {
 		h.renewals[renewal.ID] = append(h.renewals[renewal.ID], c)
 	} else {
@@ -180,7 +181,6 @@ func (h *history) addCall(request *steps.Request, at moment) *call {
 	} else if c.Recipe == steps.STM {
 		c.shownLines = h.stmLines[c.Goroutine]
 	}
-	return c
 }
 
 // addFault ignores other events. target may be nil.
@@ -336,9 +336,4 @@ func (x *change) differsFrom(y *change) bool {
 }
 
 // site identifies the code that made a change. Without line numbers, the key is the best we have.
-func (x *change) site() string {
-	if x.by.Source == "" {
-		return x.key()
-	}
-	return x.by.Source
-}
+func (x *change) site() string { return cmp.Or(x.by.Source, x.key()) }

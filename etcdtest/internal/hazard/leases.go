@@ -73,8 +73,7 @@ func (h *history) findPutsWithExpiredLease() {
 	// lastLeasedPut is when each client last put any key with a lease, which might have been a replacement.
 	lastLeasedPut := map[*client]moment{}
 	for _, c := range h.calls {
-		for _, operation := range operationsOf(c.Body) {
-			put, _ := operation.(kv.PutRequest)
+		for _, put := range operationsOf[kv.PutRequest](c.Body) {
 			expiry, hasExpired := h.expiries[put.Lease]
 			id := attempt{c.client, put.Key, put.Lease}
 			switch {

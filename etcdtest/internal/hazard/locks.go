@@ -1,6 +1,7 @@
 package hazard
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -91,12 +92,12 @@ func (h *history) judgeUnfencedWrite(x *change, c *claim, use siteUse) {
 			cited = append(cited, h.citeHolder(successor))
 		}
 
-		format := "%s %s %s without a compare, after its key %s was gone."
 		if hasTakenLock {
 			return fmt.Sprintf("%s %s %s without a compare, after its own key was gone and %s had created a new one.",
 				x.by.Client, x.verb(), h.key(x), successor.by.Client), cited
 		}
-		return fmt.Sprintf(format, x.by.Client, x.verb(), h.key(x), h.key(c.change)), cited
+		return fmt.Sprintf("%s %s %s without a compare, after its key %s was gone.",
+			x.by.Client, x.verb(), h.key(x), h.key(c.change)), cited
 	}
 	h.add(f)
 }
@@ -196,10 +197,7 @@ func (h *history) findOrphanedKeys() {
 		}
 
 		f.describe = func() (string, []citation) {
-			attempt := "request"
-			if c.by.Recipe != "" {
-				attempt = c.by.Recipe
-			}
+			attempt := cmp.Or(c.by.Recipe, "request")
 			return fmt.Sprintf("%s's %s returned an error, but its key %s stayed and %[1]s kept renewing the lease.",
 					c.by.Client, attempt, h.key(c.change)),
 				[]citation{

@@ -30,14 +30,14 @@ func (c *call) revision() kv.Revision {
 	return c.response.At()
 }
 
-// operationsOf returns the request itself or, for a transaction, everything in both of its branches.
-func operationsOf(body any) (list []kv.Request) {
-	txn, isTxn := body.(kv.TxnRequest)
-	if request, ok := body.(kv.Request); ok && !isTxn {
-		return []kv.Request{request}
+// operationsOf returns the operations of type T: the request itself or, for a transaction, those in both branches.
+func operationsOf[T kv.Request](body any) (list []T) {
+	if operation, ok := body.(T); ok {
+		return []T{operation}
 	}
+	txn, _ := body.(kv.TxnRequest)
 	for _, inner := range slices.Concat(txn.Success, txn.Failure) {
-		list = append(list, operationsOf(inner)...)
+		list = append(list, operationsOf[T](inner)...)
 	}
 	return list
 }
@@ -55,33 +55,25 @@ func comparesOf(body any) []kv.Compare {
 // readSpans returns the keys that a call reads or compares.
 func (c *call) readSpans() []kv.Span {
 	spans := lists.Map(comparesOf(c.Body), kv.Compare.Span)
-	for _, operation := range operationsOf(c.Body) {
-		if read, ok := operation.(kv.RangeRequest); ok {
-			spans = append(spans, read.Span)
-		}
+	for _, read := range operationsOf[kv.RangeRequest](c.Body) {
+		spans = append(spans, read.Span)
 	}
 	return spans
 }
 
 // writeSpans returns the keys that a call might put or delete.
-func (c *call) writeSpans() (spans []kv.Span) {
-	for _, operation := range operationsOf(c.Body) {
-		switch write := operation.(type) {
-		case kv.PutRequest:
-			spans = append(spans, kv.Span{Key: write.Key})
-		case kv.DeleteRangeRequest:
-			spans = append(spans, write.Span)
-		}
+func (c *call) writeSpans() []kv.Span {
+	spans := c.deletedSpans()
+	for _, put := range operationsOf[kv.PutRequest](c.Body) {
+		spans = append(spans, kv.Span{Key: put.Key})
 	}
 	return spans
 }
 
 // deletedSpans returns the keys that a call might delete.
 func (c *call) deletedSpans() (spans []kv.Span) {
-	for _, operation := range operationsOf(c.Body) {
-		if deletion, ok := operation.(kv.DeleteRangeRequest); ok {
-			spans = append(spans, deletion.Span)
-		}
+	for _, deletion := range operationsOf[kv.DeleteRangeRequest](c.Body) {
+		spans = append(spans, deletion.Span)
 	}
 	return spans
 }
@@ -111,10 +103,6 @@ func (c *call) names(key string) bool   { return contains(c.namedSpans(), key) }
 
 // releases reports whether a call tries to remove the key that put wrote, either directly or with its lease.
 func (c *call) releases(put *change) bool {
-	return c.deletes(put.key()) || c.revokes(put.KV.Lease)
-}
-
-func (c *call) revokes(lease kv.LeaseID) bool {
-	revocation, ok := c.Body.(kv.LeaseRevokeRequest)
-	return ok && revocation.ID == lease
+	revocation, isRevocation := c.Body.(kv.LeaseRevokeRequest)
+	return c.deletes(put.key()) || (isRevocation && revocation.ID == put.KV.Lease)
 }
