@@ -14,18 +14,10 @@ import (
 )
 
 // Caller returns the innermost lines of the program in the calling goroutine, or "" if there is none.
-func Caller() string {
-	var s stack
-	runtime.Callers(2, s[:])
-	return s.site().lines
-}
+func Caller() string { return callerSite().lines }
 
 // CallerFrames is like Caller, but returns all frames of the program. The caller must not change them.
-func CallerFrames() []goruntime.Frame {
-	var s stack
-	runtime.Callers(2, s[:])
-	return s.site().frames
-}
+func CallerFrames() []goruntime.Frame { return callerSite().frames }
 
 // callerSeparator separates the possible callers of a request.
 const callerSeparator = " or "
@@ -55,11 +47,7 @@ func SeenFrames() (frames []goruntime.Frame) {
 }
 
 // IsInKeepAliveOnce reports whether the calling goroutine is in that method of clientv3.
-func IsInKeepAliveOnce() bool {
-	var s stack
-	runtime.Callers(2, s[:])
-	return s.site().isInKeepAliveOnce
-}
+func IsInKeepAliveOnce() bool { return callerSite().isInKeepAliveOnce }
 
 // WatchCallers is like Caller, for a request that clientv3 sends on behalf of a goroutine that is in its method Watch.
 // There may be several.
@@ -95,6 +83,13 @@ type site struct {
 
 // sites holds the site of each stack so far, because looking up its frames is slow.
 var sites, framesByLines sync.Map
+
+// callerSite describes the stack of the code that has called a function of this package.
+func callerSite() site {
+	var s stack
+	runtime.Callers(3, s[:])
+	return s.site()
+}
 
 func (s *stack) site() site {
 	if known, ok := sites.Load(*s); ok {

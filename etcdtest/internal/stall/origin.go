@@ -2,7 +2,6 @@ package stall
 
 import (
 	"regexp"
-	"runtime"
 	"slices"
 	"strings"
 
@@ -13,9 +12,7 @@ import (
 
 // CallOrigin is like Caller, but returns everything that a record needs to know about the caller.
 func CallOrigin(client string) steps.Origin {
-	var s stack
-	runtime.Callers(2, s[:])
-	return steps.Origin{Client: client, Site: s.site().recorded, Goroutine: goruntime.CurrentID()}
+	return steps.Origin{Client: client, Site: callerSite().recorded, Goroutine: goruntime.CurrentID()}
 }
 
 // SiteOf returns the call site for a result of JoinCallers. It has no Lines if there are several callers.
@@ -33,16 +30,22 @@ func newSite(source string, frames []goruntime.Frame) steps.Site {
 	return s
 }
 
-// recipeOf returns the function of clientv3/concurrency that the program's innermost line calls, or "".
-func recipeOf(all []goruntime.Frame) (name string) {
+// entryInto returns the function through which the program's innermost line calls the packages with a prefix, without
+// that prefix. It returns "" if there is none.
+func entryInto(prefix string, all []goruntime.Frame) (name string) {
 	for _, f := range all {
-		if function, ok := strings.CutPrefix(f.Function, etcdClient+"v3/concurrency."); ok {
+		if function, ok := strings.CutPrefix(f.Function, prefix); ok {
 			name = function
 		} else if name != "" && isProgram(f) {
 			break
 		}
 	}
+	return name
+}
 
+// recipeOf returns the function of clientv3/concurrency that the program's innermost line calls, or "".
+func recipeOf(all []goruntime.Frame) string {
+	name := entryInto(etcdClient+"v3/concurrency.", all)
 	if strings.Contains(strings.ToUpper(name), steps.STM) { // NewSTM works in a goroutine with only private functions
 		return steps.STM
 	}
@@ -50,15 +53,9 @@ func recipeOf(all []goruntime.Frame) (name string) {
 }
 
 // clientCall returns the name of the function or method of etcd's client that the program calls, such as "Put", or "".
-func clientCall(all []goruntime.Frame) (name string) {
-	for _, f := range all {
-		if strings.HasPrefix(f.Function, etcdClient) {
-			name = f.Function[strings.LastIndex(f.Function, ".")+1:]
-		} else if name != "" && isProgram(f) {
-			break
-		}
-	}
-	return name
+func clientCall(all []goruntime.Frame) string {
+	name := entryInto(etcdClient, all)
+	return name[strings.LastIndex(name, ".")+1:]
 }
 
 var opConstructor = regexp.MustCompile(`\bOp(Get|Put|Delete|Txn)\(`)
