@@ -2,11 +2,9 @@ package explore
 
 import (
 	"cmp"
-	"context"
 	"io"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
-	"google.golang.org/grpc"
 
 	"github.com/castaway-kv/castaway/etcdtest/internal/outcome"
 	"github.com/castaway-kv/castaway/kv"
@@ -17,19 +15,11 @@ import (
 // streamedRead is the stream of a call of GetStream. It takes one step, as Get does, and then returns the response in
 // the messages in which etcd would send it.
 type streamedRead struct {
-	// The embedded interface is nil: clientv3 needs none of its other methods.
-	grpc.ClientStream
-	client  *client
-	ctx     context.Context // that of the call
-	results chan result
-
+	streamCall
 	// end is nil until the result has arrived. It is returned after the remaining pages.
 	end   error
 	pages []kv.RangeResponse
 }
-
-func (s *streamedRead) Context() context.Context { return s.ctx }
-func (*streamedRead) CloseSend() error           { return nil }
 
 func (s *streamedRead) SendMsg(request any) error {
 	s.client.postRequest(s.ctx, api.RequestFromWire(request), s.results, outcome.Streamed|outcome.Unrepeated)

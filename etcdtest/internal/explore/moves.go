@@ -65,8 +65,8 @@ func (r *Run) apply(m *message, o *outcome.Outcome) {
 	}
 }
 
-func without(list []*message, m *message) []*message {
-	return slices.DeleteFunc(list, func(other *message) bool { return other == m })
+func without[T comparable](list []T, x T) []T {
+	return slices.DeleteFunc(list, func(other T) bool { return other == x })
 }
 
 // serve brings a message to its destination, and a response back. member is r.machine, or an earlier state of it.

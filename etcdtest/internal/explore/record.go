@@ -3,7 +3,6 @@ package explore
 import (
 	"cmp"
 	"fmt"
-	"slices"
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/status"
@@ -100,14 +99,6 @@ func firstMismatch(store *mvcc.Store, request kv.Request) *kv.Finding {
 		}
 	}
 	return nil
-}
-
-// eventsSince returns the events of the store's revision, unless that's still before.
-func eventsSince(store *mvcc.Store, before kv.Revision) []kv.Event {
-	if store.Revision() == before {
-		return nil
-	}
-	return slices.Clone(store.LatestEvents())
 }
 
 // recordExecution records what the request of m has changed, and keeps its result for recordResponse.

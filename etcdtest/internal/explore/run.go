@@ -310,8 +310,8 @@ func (r *Run) execute(member *machine.Machine, x *client, request kv.Request) (r
 	if store.Revision() > before || isOtherWrite {
 		r.noteChange(request)
 	}
-	if r.recorder != nil {
-		result.events = eventsSince(store, before)
+	if r.recorder != nil && store.Revision() != before {
+		result.events = slices.Clone(store.LatestEvents())
 	}
 	return result
 }

@@ -16,16 +16,24 @@ import (
 	"github.com/castaway-kv/castaway/server/api"
 )
 
-// stream is a stream of watchers, or of keep-alives.
-//
-// If a program cancels its last watcher and starts another, Go's scheduler decides whether clientv3 opens a new stream.
-// So neither the stream nor the ID of a watcher may have an influence on a hash, or on the list of moves.
-type stream struct {
+// streamCall is what all kinds of streams have in common.
+type streamCall struct {
 	// The embedded interface is nil: clientv3 needs none of its other methods.
 	grpc.ClientStream
 	client  *client
 	ctx     context.Context // that of the call
 	results chan result
+}
+
+func (s *streamCall) Context() context.Context { return s.ctx }
+func (*streamCall) CloseSend() error           { return nil }
+
+// stream is a stream of watchers, or of keep-alives.
+//
+// If a program cancels its last watcher and starts another, Go's scheduler decides whether clientv3 opens a new stream.
+// So neither the stream nor the ID of a watcher may have an influence on a hash, or on the list of moves.
+type stream struct {
+	streamCall
 	// isKeepAliveOnce is set if the stream is only for one renewal, which the program waits for.
 	isKeepAliveOnce bool
 	// isBroken is set once the client has got an error.
@@ -58,7 +66,7 @@ func (x *client) interceptStream(
 		return open(ctx, d, conn, method, options...) // which fails
 	case method == pb.KV_RangeStream_FullMethodName:
 		x.recordClose(conn)
-		return &streamedRead{client: x, ctx: ctx, results: s.results}, nil
+		return &streamedRead{streamCall: s.streamCall}, nil
 	case method == "/etcdserverpb.Watch/Watch":
 		s.traits = outcome.Watch | contextTraits(ctx)&outcome.RequiresLeader
 	case method != "/etcdserverpb.Lease/LeaseKeepAlive":
@@ -72,9 +80,6 @@ func (x *client) interceptStream(
 	x.recordClose(conn)
 	return s, nil
 }
-
-func (s *stream) Context() context.Context { return s.ctx }
-func (*stream) CloseSend() error           { return nil }
 
 func (s *stream) RecvMsg(reply any) error {
 	if len(s.results) > 0 {

@@ -104,7 +104,7 @@ func (r *Run) createWatcher(m *message, request watch.CreateRequest, revision kv
 	r.connect(s)
 	// Move the stream to the end of the list. Go's scheduler decides whether clientv3 reuses a stream, so a reused one
 	// must get the same position as a new one.
-	r.streams = append(slices.DeleteFunc(r.streams, func(other *stream) bool { return other == s }), s)
+	r.streams = append(without(r.streams, s), s)
 
 	request.Fragment = false // there is no limit on the size of a message
 	s.lastID++
@@ -206,8 +206,8 @@ func (r *Run) watchResponses() (list []*message) {
 		if isClosed && s.watchStream != nil {
 			s.watchStream.Close()
 		}
-		for _, w := range s.watchers {
-			if isClosed && !s.isBroken {
+		if isClosed && !s.isBroken {
+			for _, w := range s.watchers {
 				r.recordWatchEnd(w, context.Canceled)
 			}
 		}
