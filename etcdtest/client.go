@@ -35,7 +35,6 @@ import (
 	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raft"
-	"github.com/castaway-kv/castaway/raftsim"
 )
 
 // Client returns a new etcd client for the program under test. Its requests and watches are subject to faults. You
@@ -163,13 +162,9 @@ func (c *Cluster) inProcessEndpoints() (urls []string) {
 		return []string{c.memberURL(1)}
 	}
 
-	c.sim.Observe(func(w *raftsim.World) {
-		for _, id := range w.MemberIDs() {
-			if !w.Member(id).Removed {
-				urls = append(urls, c.memberURL(id))
-			}
-		}
-	})
+	for _, member := range c.sim.Members() {
+		urls = append(urls, c.memberURL(raft.ID(member)))
+	}
 	return urls
 }
 

@@ -24,13 +24,6 @@ import (
 	"github.com/castaway-kv/castaway/server/api"
 )
 
-// addStep records something that the calling goroutine does outside etcd, with its line.
-func (c *Cluster) addStep(text string) {
-	if r := c.recorder(); r != nil {
-		r.Add(steps.Aside(text, stall.Caller()))
-	}
-}
-
 // recorder returns nil for a schedule that isn't recorded.
 func (c *Cluster) recorder() *steps.Recorder {
 	if c.exploration != nil {

@@ -27,7 +27,7 @@ var transientKinds = []weightedKind{
 	{faults.Pause, 2, (*generator).pause},
 	{faults.SlowDisk, 1, (*generator).slowDisk},
 	{faults.Transfer, 1, func(g *generator) outage {
-		return outage{Begin: acts(action.Transfer{To: g.pick(g.members)})}
+		return outage{Begin: act(action.Transfer{To: g.pick(g.members)})}
 	}},
 	{faults.QuorumLoss, 3, (*generator).quorumLoss},
 	{faults.Disconnect, 1, (*generator).disconnect},
@@ -119,12 +119,7 @@ func (g *generator) lasting(begin commands, end ...simserver.Command) outage {
 	return outage{Begin: begin, End: end, Length: g.length()}
 }
 
-func acts(list ...action.Action) (c commands) {
-	for _, a := range list {
-		c = append(c, simserver.Act(a))
-	}
-	return c
-}
+func act(a action.Action) commands { return commands{simserver.Act(a)} }
 
 func (g *generator) leaderOrAny() action.Target {
 	return g.pick([]action.Target{action.Leader, g.pick(g.members)})
@@ -142,7 +137,7 @@ func (g *generator) crash(members ...action.Target) outage {
 }
 
 func (g *generator) pause() outage {
-	return g.lasting(acts(action.Pause{Member: g.leaderOrAny()}), simserver.Act(action.Resume{}))
+	return g.lasting(act(action.Pause{Member: g.leaderOrAny()}), simserver.Act(action.Resume{}))
 }
 
 // cutOff separates a client from some members, or from all.
@@ -157,7 +152,7 @@ func (g *generator) partition() outage {
 	}
 	minority := g.some(max(1, g.IntN((len(g.members)+1)/2)))
 	link := g.some(2)
-	return g.lasting(acts(g.pick([]action.Partition{
+	return g.lasting(act(g.pick([]action.Partition{
 		{A: []action.Target{action.Leader}}, {A: minority}, {A: link[:1], B: link[1:], OneWay: true},
 	})), simserver.Heal)
 }
@@ -166,7 +161,7 @@ func (g *generator) slowDisk() outage {
 	member := g.pick(g.members)
 	// The disk becomes 20 to 640 times slower. A factor of 1 ends that.
 	slow := action.SlowDisk{Member: member, Factor: 20 << g.IntN(6)}
-	return g.lasting(acts(slow), simserver.Act(action.SlowDisk{Member: member, Factor: 1}))
+	return g.lasting(act(slow), simserver.Act(action.SlowDisk{Member: member, Factor: 1}))
 }
 
 // quorumLoss crashes all members, separates all of them, or crashes just enough to leave no majority.
@@ -177,7 +172,7 @@ func (g *generator) quorumLoss() outage {
 		return g.crash(all...)
 	case 1:
 		if len(all) > 1 {
-			return g.lasting(acts(action.MultiPartition{Parts: slices.Collect(slices.Chunk(all, 1))}), simserver.Heal)
+			return g.lasting(act(action.MultiPartition{Parts: slices.Collect(slices.Chunk(all, 1))}), simserver.Heal)
 		}
 	}
 	return g.crash(all[:(len(all)+1)/2]...)
@@ -192,7 +187,7 @@ func (g *generator) startupOutage() outage {
 
 // isolation separates a member from its peers for good.
 func isolation(member action.Target, hint string) outage {
-	begin := acts(action.Partition{A: []action.Target{member}})
+	begin := act(action.Partition{A: []action.Target{member}})
 	return outage{Begin: begin, End: commands{simserver.Heal}, Hint: hint, Member: member}
 }
 
@@ -215,7 +210,7 @@ func (g *generator) silentMember() outage {
 
 func (g *generator) deadConnection() outage {
 	if client := g.pick(g.Clients); client != "" {
-		end := acts(action.Disconnect{Client: client})
+		end := act(action.Disconnect{Client: client})
 		return outage{Begin: commands{simserver.Blackhole(client)}, End: end, Hint: keepAliveHint}
 	}
 	return outage{}
@@ -223,7 +218,7 @@ func (g *generator) deadConnection() outage {
 
 func (g *generator) disconnect() outage {
 	if client := g.pick(g.Clients); client != "" {
-		return outage{Begin: acts(action.Disconnect{Client: client})}
+		return outage{Begin: act(action.Disconnect{Client: client})}
 	}
 	return outage{}
 }
@@ -292,7 +287,7 @@ func (g *generator) restore() outage {
 	save := action.SaveSnapshot{Name: "backup", Member: action.Leader}
 	restore := simserver.Act(action.RestoreSnapshot{Name: save.Name, Members: g.members})
 	// The restart is for the case that there was no leader to take the backup from.
-	return g.lasting(acts(save), simserver.Crash(g.members...), restore, simserver.Restart)
+	return g.lasting(act(save), simserver.Crash(g.members...), restore, simserver.Restart)
 }
 
 // wipe restores the backup that NewSession has taken.

@@ -9,6 +9,7 @@ import (
 	"github.com/castaway-kv/castaway/etcdtest/faults"
 	"github.com/castaway-kv/castaway/internal/english"
 	"github.com/castaway-kv/castaway/internal/goruntime"
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/internal/seedtest"
 )
 
@@ -130,11 +131,8 @@ func (list Filters) Code() string {
 		return ""
 	}
 
-	var lines []string
-	for _, f := range list {
-		lines = append(lines, "    "+f.Code())
-	}
-	return "etcdtest.Run(t, test, etcdtest.Only( // and your other options\n" + strings.Join(lines, ",\n") + "))\n"
+	arguments := strings.Join(lists.Map(list, Filter.Code), ",\n    ")
+	return "etcdtest.Run(t, test, etcdtest.Only( // and your other options\n    " + arguments + "))\n"
 }
 
 // Code returns f as a literal of the type etcdtest.Fault.
@@ -160,7 +158,7 @@ func constantOf(kind faults.Kind) string {
 // injecting the first.
 func (s *Search) FiltersOf(p *Plan, selection seedtest.Selection) (list Filters) {
 	for _, shot := range p.Shots {
-		if selection.Includes(shot.ID) || selection.Includes(p.Shots[len(p.Shots)-1].ID) {
+		if selection.Includes(shot.ID) || selection.Includes(p.LastShot().ID) {
 			list = append(list, s.FilterOf(shot))
 		}
 	}

@@ -58,6 +58,9 @@ type Plan struct {
 	Wait time.Duration
 }
 
+// LastShot returns the fault that p is meant to test. The others only lead up to it.
+func (p *Plan) LastShot() Shot { return p.Shots[len(p.Shots)-1] }
+
 // MaxDelay returns by how much virtual time p can prolong a test. p may be nil.
 func (p *Plan) MaxDelay() time.Duration {
 	if p == nil {

@@ -106,8 +106,8 @@ func (s *Search) rowOf(u Usage) *row {
 
 // kindsAt returns the kinds that the fault with the given index in a plan may have at a site.
 func (s *Search) kindsAt(u *Usage, index int) []aimedKind {
-	return lists.Without(aimedKinds, func(k aimedKind) bool {
-		return !k.appliesTo(u) || !s.config.Kinds.Has(k.kind) || !s.config.Only.allow(index, k.kind, u)
+	return lists.Filter(aimedKinds, func(k aimedKind) bool {
+		return k.appliesTo(u) && s.config.Kinds.Has(k.kind) && s.config.Only.allow(index, k.kind, u)
 	})
 }
 
@@ -213,7 +213,7 @@ func (s *Search) HasWaitedLonger(t *Trace) bool { return t != nil && t.Waited > 
 // AddUntested records why the run of a plan has been interrupted. That is a gap even if another plan for the same cell
 // passes.
 func (s *Search) AddUntested(p Plan, reason string) {
-	last := p.Shots[len(p.Shots)-1]
+	last := p.LastShot()
 	s.bySite[last.Site].interruptions[last.Kind] = reason
 	s.addMiss(last, reason)
 }
@@ -229,7 +229,7 @@ func (s *Search) addMiss(shot Shot, reason string) {
 
 // AddAccepted records that the test has failed after some shots of a plan, in a way that it has accepted.
 func (s *Search) AddAccepted(p Plan, hits int) {
-	last := p.Shots[len(p.Shots)-1]
+	last := p.LastShot()
 	if hits < len(p.Shots) {
 		s.addMiss(last, notHit)
 	} else {
@@ -239,7 +239,7 @@ func (s *Search) AddAccepted(p Plan, hits int) {
 
 // AddPass records the trace of a plan under which the test has passed.
 func (s *Search) AddPass(p Plan, t *Trace) {
-	last := p.Shots[len(p.Shots)-1]
+	last := p.LastShot()
 	isReached := slices.ContainsFunc(t.Sites, func(u Usage) bool { return u.Site == last.Site && u.Count > 0 })
 	r := s.bySite[last.Site]
 	hasMissed := t.Hits < len(p.Shots)
@@ -286,7 +286,7 @@ func (s *Search) AddRecovery(p Plan, t *Trace) {
 	}
 
 	// A second fault would end an isolation when it heals its own partition.
-	last := p.Shots[len(p.Shots)-1]
+	last := p.LastShot()
 	isFinal := last.Kind == faults.LongOutage || last.Kind == faults.IsolatedMember
 	allowsSecondFault := len(p.Shots) == 1 && t.Hits == 1 && !isFinal
 	for _, u := range t.Sites {

@@ -104,9 +104,13 @@ type aimedKind struct {
 	appliesTo  func(*Usage) bool
 }
 
+func inClasses(classes ...string) func(*Usage) bool {
+	return func(u *Usage) bool { return u.is(classes...) }
+}
+
 // aimedKinds begins with the kinds that find the most, in case the budget is too small for all.
 var aimedKinds = []aimedKind{
-	{faults.LostResponse, true, func(u *Usage) bool { return u.is(write) }},
+	{faults.LostResponse, true, inClasses(write)},
 	{faults.ProgramPause, false, func(u *Usage) bool {
 		return u.is(write, touch) || (u.is(read) && u.HasLease)
 	}},
@@ -115,12 +119,12 @@ var aimedKinds = []aimedKind{
 	}},
 	{faults.BrokenStream, false, func(u *Usage) bool { return u.IsStreamed }},
 	{faults.LeaseOutage, false, func(u *Usage) bool { return u.HasLease && !u.is(touch) }},
-	{faults.LostRequest, false, func(u *Usage) bool { return u.is(read, write) }},
-	{faults.ClientPartition, false, func(u *Usage) bool { return u.is(read, write) }},
+	{faults.LostRequest, false, inClasses(read, write)},
+	{faults.ClientPartition, false, inClasses(read, write)},
 	{faults.ProgramCrash, true, func(u *Usage) bool { return u.is(write) && u.CanCrash }},
-	{faults.LateWrite, true, func(u *Usage) bool { return u.is(write) }},
-	{faults.WatchGap, false, func(u *Usage) bool { return u.is(watcher) }},
-	{faults.WatchLag, false, func(u *Usage) bool { return u.is(watcher) }},
+	{faults.LateWrite, true, inClasses(write)},
+	{faults.WatchGap, false, inClasses(watcher)},
+	{faults.WatchLag, false, inClasses(watcher)},
 	{faults.IsolatedMember, false, func(u *Usage) bool { return u.CanGoSilent }},
 	{faults.TokenExpiry, false, func(u *Usage) bool { return u.is(read, write, watcher) && u.HasToken }},
 	{faults.LongOutage, false, func(u *Usage) bool { return !u.is(touch, renewal) }},

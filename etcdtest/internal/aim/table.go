@@ -19,18 +19,15 @@ func isCovered(cell string) bool { return cell == tested || cell == accepted }
 // isGap reports whether a fault applies to a site, but has not been tested there. Such a cell holds the reason.
 func isGap(cell string) bool { return cell != "" && !isCovered(cell) && cell != inOtherShard }
 
-// has reports whether any cell of r matches.
-func (r *row) has(matches func(cell string) bool) bool {
-	return slices.ContainsFunc(slices.Collect(maps.Values(r.cells)), matches)
-}
+// states returns the cells of r, in no particular order.
+func (r *row) states() []string { return slices.Collect(maps.Values(r.cells)) }
 
 // isNeverHit reports whether no fault has been tested at a site. A cell of another shard is assumed to be tested there,
 // unless this shard has found that the site runs only after the end of the faults, which holds in all shards.
 func (r *row) isNeverHit() bool {
-	isLate := r.has(func(cell string) bool { return cell == tooLate })
-	isShared := r.has(func(cell string) bool { return cell == inOtherShard })
-	isHitElsewhere := isShared && !isLate
-	return !r.has(isCovered) && !isHitElsewhere
+	states := r.states()
+	isHitElsewhere := slices.Contains(states, inOtherShard) && !slices.Contains(states, tooLate)
+	return !slices.ContainsFunc(states, isCovered) && !isHitElsewhere
 }
 
 // gap returns the reason why a kind of fault has not been tested at this site, or only in some of its runs. It returns
@@ -44,8 +41,8 @@ func (r *row) gap(kind faults.Kind) string {
 
 // isComplete reports whether a site has passed all its faults.
 func (r *row) isComplete() bool {
-	isAccepted := func(cell string) bool { return cell == accepted }
-	return !r.has(isGap) && !r.has(isAccepted) && len(r.interruptions) == 0
+	states := r.states()
+	return !slices.ContainsFunc(states, isGap) && !slices.Contains(states, accepted) && len(r.interruptions) == 0
 }
 
 // Table returns a table with a row for each site and a column for each kind of fault, followed by the reasons for its

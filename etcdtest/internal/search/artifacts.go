@@ -4,6 +4,7 @@ import (
 	"os"
 	"regexp"
 
+	"github.com/castaway-kv/castaway/etcdtest/internal/steps"
 	"github.com/castaway-kv/castaway/internal/seedtest/gotest"
 )
 
@@ -28,12 +29,13 @@ func (r *runner) newArtifactDir() (dir string, err error) {
 	return dir, nil
 }
 
-// keepAttachments sets the attributes of x on the test, and returns the result of keepArtifacts.
-func (r *runner) keepAttachments(x *Run) string {
+// publish is like Publish for a report on x, but also gives the test the attributes of x and keeps its artifacts.
+func (r *runner) publish(report steps.Report, x *Run) string {
+	text := Publish(r.t, report, x.scenario)
 	for _, a := range x.attributes {
 		r.t.Attr(a.key, a.value)
 	}
-	return r.keepArtifacts(x)
+	return text + r.keepArtifacts(x)
 }
 
 // keepArtifacts keeps the artifacts of x. It returns a line for the report that says where they are, or "".

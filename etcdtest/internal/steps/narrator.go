@@ -93,7 +93,7 @@ func (n *narrator) noted(f Noted) Step {
 		s.Title += ":"
 		s.Client = f.Target.Client
 		s.Source = f.Target.Source
-		s.Request = n.requestStep(f.Target, &progress{}).Request
+		s.Request = n.leases.formatRequest(f.Target.Body)
 	}
 	return s
 }

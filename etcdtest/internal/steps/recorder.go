@@ -10,6 +10,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/watch"
 	"github.com/castaway-kv/castaway/raft"
@@ -81,14 +82,8 @@ func (r *Recorder) update(f func()) {
 	}
 }
 
-// Note records a fact without a Call or a Stream. It returns 0 if the recording has stopped.
-func (r *Recorder) Note(what Content) (id FactID) {
-	r.update(func() {
-		r.note(what)
-		id = FactID(r.numFacts)
-	})
-	return id
-}
+// Note records a fact without a Call or a Stream.
+func (r *Recorder) Note(what Content) { r.update(func() { r.note(what) }) }
 
 // Add records a fault or another event.
 func (r *Recorder) Add(s Step) { r.Note(Noted{Step: s}) }
@@ -222,7 +217,7 @@ func (c *Call) End(response kv.Response, err error) {
 		r.calls = without(r.calls, c)
 		isRecordedByClient := c.request.Goroutine != 0
 		if isRecordedByClient && err != nil && !c.hasArrived {
-			r.abandoned = append(r.abandoned[max(0, len(r.abandoned)+1-maxAbandoned):], c)
+			r.abandoned = append(lists.Last(r.abandoned, maxAbandoned-1), c)
 		}
 		r.note(Returned{c.request, response, err, c.mismatch, c.isStale})
 	})
