@@ -167,7 +167,7 @@ func (l *eventLog) start(out io.Writer) (flush func()) {
 		// An empty line is the signal to stop, which flush sends.
 		for line := <-l.lines; line != ""; line = <-l.lines {
 			printf(out, "%s\n", escape.Terminal(line))
-			if len(l.lines) == 0 && l.dropped.Load() > 0 {
+			if len(l.lines) == 0 {
 				l.reportDropped(out)
 			}
 		}

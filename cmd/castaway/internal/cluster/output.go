@@ -35,10 +35,6 @@ type printer struct {
 	statuses []*func() string
 }
 
-func newPrinter(stdout, stderr io.Writer) *printer {
-	return &printer{out: stdout, progress: cli.NewProgress(stderr, false)}
-}
-
 // Write implements io.Writer. It ignores errors, so that a command does not fail because its output is lost.
 func (p *printer) Write(b []byte) (int, error) {
 	p.mu.Lock()

@@ -66,9 +66,13 @@ func (s *suite) writeReports() error {
 func (s *suite) writeHTML(out io.Writer) error {
 	w := markup.NewPage(syntax.ShellJoin(s.command)+": castaway cluster", reportStyle)
 	w.Printf("<h1><code>%s</code></h1>\n", syntax.ShellJoin(s.command))
-	verdict, conclusion := s.conclude()
-	headline, warnings, _ := strings.Cut(conclusion, "\n")
-	w.Verdict(verdictClass(verdict), headline, warnings)
+
+	c := s.Conclude()
+	headline, warnings := s.formatTally(), strings.Join(c.Warnings, "\n")
+	if c.Verdict == seedtest.Untested {
+		headline, warnings, _ = strings.Cut(c.Reason, "\n")
+	}
+	w.Verdict(verdictClass(c.Verdict), headline, warnings)
 	w.Printf("<p class=\"soft\">%s Castaway %s, %s.</p>\n",
 		realTimeNotice, cli.Version(), s.started.Format("2006-01-02 15:04:05 MST"))
 

@@ -16,6 +16,7 @@ import (
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
 	"github.com/castaway-kv/castaway/etcdtest/inject"
 	"github.com/castaway-kv/castaway/internal/english"
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/internal/seedtest"
 	"github.com/castaway-kv/castaway/internal/syntax"
 	"github.com/castaway-kv/castaway/internal/tail"
@@ -53,7 +54,7 @@ type suite struct {
 func newSuite(o *options, stdout, stderr io.Writer) *suite {
 	s := &suite{
 		options: o, Suite: seedtest.NewSuite[*result](o.plan),
-		printer: newPrinter(stdout, stderr), started: time.Now(),
+		printer: &printer{out: stdout, progress: cli.NewProgress(stderr, false)}, started: time.Now(),
 	}
 	s.KeepGoing = true
 	s.program = s.runCommand
@@ -166,7 +167,7 @@ func (s *suite) shrink(ctx context.Context, r *result) {
 	// are suspects, each of which is tried on its own.
 	suspects := r.Selection()
 	slices.Reverse(suspects)
-	suspects = suspects[:min(len(suspects), max(2, s.jobs-1))]
+	suspects = lists.First(suspects, max(2, s.jobs-1))
 
 	s.printer.printf("\nShrinking the %s of the run with seed %d, for at most %v (--shrink-for):\n",
 		english.Count(len(r.Faults), "fault"), r.Seed, s.shrinkFor)
@@ -340,15 +341,6 @@ func (s *suite) mainFailure() (main *result) {
 		}
 	}
 	return main
-}
-
-// conclude returns the verdict, and a few lines about all seeds.
-func (s *suite) conclude() (seedtest.Verdict, string) {
-	c := s.Conclude()
-	if c.Verdict == seedtest.Untested {
-		return c.Verdict, c.Reason
-	}
-	return c.Verdict, strings.Join(append([]string{s.formatTally()}, c.Warnings...), "\n")
 }
 
 // formatTally counts the runs by their verdicts, as in "20 runs: 2 failed, 18 passed".
