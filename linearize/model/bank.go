@@ -18,6 +18,9 @@ type bankState struct {
 	mayStartOverdrawn bool
 	// balances holds the balances or, until they are known, the net effect of the transfers so far.
 	balances stateMap
+	// minimums holds, until the balances are known, how much each account must have now if none was ever overdrawn. It
+	// stays empty in a bank that allows overdrafts.
+	minimums stateMap
 }
 
 // bankInput is a transfer of amount between two accounts or, if transfer is false, a read of all balances.
@@ -64,6 +67,12 @@ func (b bank) step(s bankState, in bankInput, out *sortedMap) (bankState, bool) 
 	switch {
 	case in.transfer:
 		s.balances = s.balances.transfer(in.from, in.to, in.amount)
+		if !s.known && !b.mayOverdraw {
+			s.minimums = s.minimums.transfer(in.from, in.to, in.amount)
+			for _, account := range []string{in.from, in.to} {
+				s.minimums = s.minimums.with(account, max(0, s.minimums.number(account)))
+			}
+		}
 		return s, b.mayOverdraw || min(b.balance(s, in.from), b.balance(s, in.to)) >= 0
 	case out == nil:
 		return s, true
@@ -81,6 +90,9 @@ func (b bank) allowsFirstRead(s bankState, balances sortedMap) bool {
 		balance, isListed := balances.get(account).(int64)
 		if b.isKnown(account) {
 			return balance == b.balance(s, account)
+		}
+		if !b.mayOverdraw {
+			return balance >= s.minimums.number(account)
 		}
 		// Any balance is possible, but an omitted account that has gained money would have begun overdrawn.
 		return isListed || s.balances.number(account) <= 0 || s.mayStartOverdrawn
@@ -105,9 +117,11 @@ func (b bank) allowsFirstRead(s bankState, balances sortedMap) bool {
 
 // bankModel models a set of accounts. Its Step depends on their initial balances.
 var bankModel = linearize.Model[bankState, bankInput, sortedMap]{
-	Equal: func(a, b bankState) bool { return a.known == b.known && a.balances.equal(b.balances) },
-	Hash:  func(s bankState) uint64 { return s.balances.hash },
-	Size:  func(s bankState) int { return s.balances.copiedBytes() },
+	Equal: func(a, b bankState) bool {
+		return a.known == b.known && a.balances.equal(b.balances) && a.minimums.equal(b.minimums)
+	},
+	Hash: func(s bankState) uint64 { return s.balances.hash },
+	Size: func(s bankState) int { return s.balances.copiedBytes() + s.minimums.copiedBytes() },
 	// A read with a response may reveal the initial balances, which changes the model's state. So only reads without
 	// a response count as read-only.
 	ReadOnly: func(in bankInput, out *sortedMap) bool { return !in.transfer && out == nil },

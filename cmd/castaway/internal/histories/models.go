@@ -158,7 +158,8 @@ func (c *fileChecker) checkModel(f *findings) error {
 		if p, err = strictModel.Prepare(strict, modelOptions); err != nil {
 			return err
 		}
-		if result := p.Check(options).Result; result != linearize.Linearizable {
+		result := crosscheck.Fallback(p.Check(options), p.Porcupine, options).Result
+		if result != linearize.Linearizable {
 			f.doubt = fmt.Sprintf("the history is %s if %s: use --results %s if so, and otherwise --results %s",
 				result.Describe(), meaning, strictResults, looseResults)
 		}
