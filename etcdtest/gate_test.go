@@ -218,6 +218,14 @@ func init() {
 		},
 		"long-lease-without-faults":     {test: takesLongLease},
 		"long-lease-without-aimed-runs": {test: takesLongLease, options: options{etcdtest.AimedRuns(0)}},
+		"long-outage-without-waiting": {
+			options: options{etcdtest.With(faults.LongOutage), only(faults.LongOutage, faults.LostResponse)}, fails: true,
+			want: []string{`no aimed run tested long-outage.*WaitForFaults`},
+			test: func(t *testing.T, cluster *etcdtest.Cluster) {
+				client := cluster.Client()
+				retry(func() (*clientv3.PutResponse, error) { return client.Put(t.Context(), "k", "v") })
+			},
+		},
 		"ends-before-the-lease": {
 			options: options{only(faults.LeaseOutage, faults.LostResponse)}, fails: true,
 			want: []string{`no aimed run tested lease-outage.*WaitForFaults`},

@@ -207,6 +207,12 @@ func (s *Search) Passed() int { return s.passed }
 // IsComplete reports whether all plans have run.
 func (s *Search) IsComplete() bool { return len(s.queue) == 0 }
 
+// LacksLongOutage reports whether the test asks for a long outage, but doesn't wait for it.
+func (s *Search) LacksLongOutage() bool {
+	kinds := s.config.Kinds
+	return s.waited == 0 && slices.Contains(kinds.With, faults.LongOutage) && kinds.Has(faults.LongOutage)
+}
+
 // HasWaitedLonger reports whether WaitForFaults has taken longer in a run than without faults. t may be nil.
 func (s *Search) HasWaitedLonger(t *Trace) bool { return t != nil && t.Waited > s.waited }
 
