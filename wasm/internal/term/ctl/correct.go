@@ -41,7 +41,7 @@ var corrections = []correction{
 	{`put (\S+) (-[^- ]\S*)(.*)`, "put $1$3 -- $2", "put -- before a value that begins with a dash"},
 	{`set|update`, "put", version2Note},
 	{`rm|delete`, "del", version2Note},
-	{`(?:ls|list)((?: -\S+)*) ([^-\s]\S*)`, "get $2 --prefix --keys-only$1", version2Note},
+	{`(?:ls|list)((?: --?(?:recursive|sort|r))*) ('[^']*'|[^-'\s]\S*)`, "get $2 --prefix --keys-only$1", version2Note},
 	{`ls|list`, `get "" --prefix --keys-only`, version2Note},
 }
 
