@@ -225,11 +225,22 @@ func (w *World) newestConfig() raft.Configuration {
 // isChangeComplete reports whether the committed configuration reflects membership change a, whoever requested it.
 func (w *World) isChangeComplete(a action.Reconfigure) bool {
 	members := w.safety.Config()
-	change := a.Change()
-
-	missingVoters := lists.Without(slices.Concat(change.Add, change.AddVoter, change.Promote), members.IsVoter)
-	missingLearners := lists.Without(change.AddLearner, members.IsMember)
-	return len(missingVoters)+len(missingLearners) == 0 && !slices.ContainsFunc(change.Remove, members.IsMember)
+	for _, t := range slices.Concat(a.Add, a.AddVoter, a.Promote) {
+		if !members.IsVoter(raft.ID(t)) {
+			return false
+		}
+	}
+	for _, t := range a.AddLearner {
+		if !members.IsMember(raft.ID(t)) {
+			return false
+		}
+	}
+	for _, t := range a.Remove {
+		if members.IsMember(raft.ID(t)) {
+			return false
+		}
+	}
+	return true
 }
 
 // handleOperatorReply handles err, the leader's result for the membership change request whose ID is ticket. After a

@@ -69,7 +69,7 @@ func Execute(s *scenario.Scenario, p Period, seed uint64) (r Run) {
 
 // Meter measures one run.
 type Meter struct {
-	Period
+	start, outageStart unit.Time
 	// noLeader has the intervals without a leader. The last one is open unless hasLeader is set.
 	noLeader  gaps
 	hasLeader bool
@@ -82,7 +82,7 @@ type Meter struct {
 
 // NewMeter returns a meter for one run.
 func NewMeter(p Period) *Meter {
-	return &Meter{Period: p, noLeader: gaps{since: p.Start}}
+	return &Meter{start: p.Start, outageStart: p.OutageStart, noLeader: gaps{since: p.Start}}
 }
 
 // AfterStep must be called after each step of the run.
@@ -92,18 +92,19 @@ func (m *Meter) AfterStep(w *raftsim.World) {
 		m.noLeader.end(w.Now())
 	} else if m.hasLeader && w.Leader() == 0 {
 		m.hasLeader = false
-		m.noLeader.since = max(m.Start, w.Now())
+		m.noLeader.since = max(m.start, w.Now())
 	}
 
 	for i := range w.Events() {
-		if e := &w.Events()[i]; e.Kind == trace.RoleChanged {
+		e := &w.Events()[i]
+		if e.Kind == trace.RoleChanged {
 			m.term = max(m.term, e.Term)
-			if e.Role == raft.Leader && w.Now() >= m.Start {
-				m.leaderChanges++
-			}
+		}
+		if e.Kind == trace.RoleChanged && e.Role == raft.Leader && w.Now() >= m.start {
+			m.leaderChanges++
 		}
 	}
-	if w.Now() < m.Start {
+	if w.Now() < m.start {
 		m.termAtStart = m.term
 	} else {
 		m.maxLag = max(m.maxLag, w.Inspector().MaxLag())
@@ -115,7 +116,7 @@ func (m *Meter) AfterStep(w *raftsim.World) {
 // Values returns the measurements at the end of the run.
 func (m *Meter) Values(w *raftsim.World) (v [NumMeasures]Value) {
 	// An expected violation ends a run early.
-	if w.Now() <= m.Start {
+	if w.Now() <= m.start {
 		return v
 	}
 
@@ -123,7 +124,7 @@ func (m *Meter) Values(w *raftsim.World) (v [NumMeasures]Value) {
 	for i := range ops {
 		ops[i] = w.Record().Op(i)
 	}
-	v = MeasureRequests(ops, m.Start, w.Now())
+	v = MeasureRequests(ops, m.start, w.Now())
 
 	for measure, d := range definitions {
 		if d.source.fromMeter != nil {
@@ -156,14 +157,14 @@ func (m *Meter) outages(start, end unit.Time) (lengths []Value) {
 
 func (m *Meter) totalDowntime(end unit.Time) Value {
 	total := Value{Kind: Exact}
-	for _, length := range m.outages(m.Start, end) {
+	for _, length := range m.outages(m.start, end) {
 		total = Value{length.Kind, total.N + length.N} // only the last one can be a lower bound
 	}
 	return total
 }
 
 func (m *Meter) longestOutage(end unit.Time) Value {
-	return slices.MaxFunc(append(m.outages(m.OutageStart, end), Value{Kind: Exact}), compareValues)
+	return slices.MaxFunc(append(m.outages(m.outageStart, end), Value{Kind: Exact}), compareValues)
 }
 
 func (m *Meter) newTerms(unit.Time) Value { return exactCount(int64(m.term - m.termAtStart)) }

@@ -22,6 +22,9 @@ type adversary struct {
 	// faultsEnd is the simulated time at which fault injection stops, so that the cluster can recover.
 	faultsEnd unit.Time
 	sequences []sequence
+	// waiters counts, for each trace.Kind, the scripted faults that are waiting for an event of that kind. Events
+	// with a count of zero are skipped cheaply.
+	waiters [256]int
 	// terms holds the highest term that was observed at each member.
 	terms [action.MaxIDs + 1]raft.Term
 	// lastExpiryCheck is the time of the last scan for fault sequences that have waited too long for their next
@@ -76,6 +79,23 @@ func (a *adversary) Attach(w *raftsim.World) {
 			a.faultsEnd = s.At
 		}
 	}
+
+	for i := range a.sequences {
+		a.addWaiters(&a.sequences[i], 1)
+	}
+}
+
+// addWaiters adds delta to a.waiters[kind] for each event kind that the fault sequence s is waiting for. a.waiters
+// counts the waiting steps of all sequences.
+func (a *adversary) addWaiters(s *sequence, delta int) {
+	if s.next == len(s.steps) {
+		return
+	}
+	step := &s.steps[s.next]
+	a.waiters[step.when.kind] += delta
+	if step.whileWaiting != nil {
+		a.waiters[step.whileWaiting.when.kind] += delta
+	}
 }
 
 // Observe implements fuzz.Observer. It advances the fault sequences that are waiting for an event like e.
@@ -84,7 +104,7 @@ func (a *adversary) Observe(e *trace.Event) {
 		a.lastExpiryCheck = e.Time
 		a.restartExpired()
 	}
-	if e.Time < a.faultsEnd {
+	if a.waiters[e.Kind] > 0 && e.Time < a.faultsEnd {
 		for i := range a.sequences {
 			a.advance(&a.sequences[i], e)
 		}
@@ -102,9 +122,11 @@ func (a *adversary) restartExpired() {
 		s := &a.sequences[i]
 		isUnfinished := s.next > 0 && s.next < len(s.steps)
 		if isUnfinished && s.timeout > 0 && a.lastExpiryCheck > s.lastStepAt+s.timeout {
+			a.addWaiters(s, -1)
 			s.next = 0
 			s.skipped = 0
 			s.bindings.held = nil
+			a.addWaiters(s, 1)
 		}
 	}
 }
@@ -130,6 +152,7 @@ func (a *adversary) advance(s *sequence, e *trace.Event) {
 		return
 	}
 
+	a.addWaiters(s, -1)
 	member, peer := a.parties(e)
 	s.bindings.bind(member, peer, s.next == 0)
 	s.bindings.message = e.N
@@ -144,6 +167,7 @@ func (a *adversary) advance(s *sequence, e *trace.Event) {
 		s.repeats--
 		s.next = 0
 	}
+	a.addWaiters(s, 1)
 }
 
 // matches reports whether e satisfies the conditions of step, which belongs to s.

@@ -2,6 +2,7 @@ package generate
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/castaway-kv/castaway/fuzz"
 	"github.com/castaway-kv/castaway/kv"
@@ -18,18 +19,16 @@ const turn = 60 * ms
 // partitions, forced timeouts and writes. Nothing else is random, and no member times out by itself. The observer,
 // which may be nil, delays or duplicates messages. If lateVotes is set, it always does so with votes.
 func Textbook(rng Source, members, rounds int, lateVotes bool) (fuzz.Case, fuzz.Observer) {
-	config := raftsim.DefaultConfig(members)
-	config.Options = raft.PaperOptions()
-	config.Options.Forward = true // so that a client can see a follower's store
-	config.Options.EmptyHeartbeat = rng.OneInThree("empty heartbeat")
-	config.Benign = true
-	config.Network.Reorder = unit.Always
-	config.Batch = rng.Pick("batch", 64, 64, 64, 1)
-	config.Timing.Election = unit.Range{Min: 100 * unit.Second, Max: 200 * unit.Second}
-	addManualClient(&config, "A", 10*ms)
-	addManualClient(&config, "B", 200*ms) // for the requests that a caller may add
-
-	c := fuzz.Case{Config: config}
+	c := fuzz.Case{Config: raftsim.DefaultConfig(members)}
+	c.Config.Options = raft.PaperOptions()
+	c.Config.Options.Forward = true // so that a client can see a follower's store
+	c.Config.Options.EmptyHeartbeat = rng.OneInThree("empty heartbeat")
+	c.Config.Benign = true
+	c.Config.Network.Reorder = unit.Always
+	c.Config.Batch = rng.Pick("batch", 64, 64, 64, 1)
+	c.Config.Timing.Election = unit.Range{Min: 100 * unit.Second, Max: 200 * unit.Second}
+	addManualClient(&c.Config, "A", 10*ms)
+	addManualClient(&c.Config, "B", 200*ms) // for the requests that a caller may add
 	addRounds(rng, &c, rounds)
 
 	kind := grantsVote
@@ -98,18 +97,24 @@ func addMove(rng Source, c *fuzz.Case, a action.Action) {
 
 // addWrite writes a new key, so that no write hides the loss of another. It does nothing once the alphabet is used up.
 func addWrite(rng Source, c *fuzz.Case, member action.Target) {
-	const keys = "xyzabcdefghijklmnopqrstuvw"
-	used := 0
-	for _, s := range c.Config.Schedule {
-		if _, isWrite := s.Action.(action.Invoke); isWrite {
-			used++
+	keys := writtenKeys(c)
+	for key := range strings.SplitSeq("xyzabcdefghijklmnopqrstuvw", "") {
+		if !slices.Contains(keys, key) {
+			put := kv.PutRequest{Key: key, Value: "1"}
+			addMove(rng, c, action.Invoke{Client: "A", Member: member, Request: put})
+			return
 		}
 	}
+}
 
-	if used < len(keys) {
-		put := kv.PutRequest{Key: keys[used : used+1], Value: "1"}
-		addMove(rng, c, action.Invoke{Client: "A", Member: member, Request: put})
+func writtenKeys(c *fuzz.Case) (keys []string) {
+	for _, s := range c.Config.Schedule {
+		invoke, _ := s.Action.(action.Invoke)
+		if put, ok := invoke.Request.(kv.PutRequest); ok {
+			keys = append(keys, put.Key)
+		}
 	}
+	return keys
 }
 
 // repartition heals the network, and then isolates a member, unless it is 0. In a larger cluster, another

@@ -76,68 +76,54 @@ func dropInvalidActions(c *fuzz.Case) {
 // resetSettings tries to reset each cluster setting to its default or a rounder value, and to find a seed below 100.
 func (s *Shrinker) resetSettings() {
 	defaults := raftsim.DefaultConfig(3)
-	c := &s.Best.Config // always the smallest case so far
-	network, disk, snapshots := &c.Network, &c.Disk, &c.Snapshots
-
-	s.trySetting(&c.Options, raft.EtcdOptions())
-	s.trySetting(&c.Options, raft.PaperOptions())
-
-	s.trySetting(&c.Clocks, defaults.Clocks)
-	s.trySetting(&c.Clocks.Offset, 0)
-	s.trySetting(&c.Clocks.Drift, 0)
-
-	s.trySetting(network, defaults.Network)
-	s.trySetting(&network.Drop, 0)
-	s.trySetting(&network.Duplicate, 0)
-	s.trySetting(&network.PacketLoss, 0)
-	s.trySetting(&network.Bandwidth, 0)
-	s.trySetting(&network.Reorder, unit.Always)
-	s.trySetting(&network.Reorder, 0)
-	s.trySetting(&network.Latency.Shape, random.Uniform)
-	s.trySetting(&network.Latency, defaults.Network.Latency)
-	s.trySetting(&network.Latency.Range, wholeMillis(network.Latency.Range))
-	s.trySetting(&network.Latency.Min, min(ms, network.Latency.Max))
-	s.trySetting(&network.Latency.Min, network.Latency.Max)
-	s.trySetting(&network.Drop, unit.Always/10)
-	s.trySetting(&network.Drop, roundProbability(network.Drop))
-	s.trySetting(&network.Duplicate, roundProbability(network.Duplicate))
-
-	s.trySetting(disk, defaults.Disk)
-	s.trySetting(&disk.Write, defaults.Disk.Write)
-	s.trySetting(&disk.Sync, wholeMillis(disk.Sync))
-	s.trySetting(&disk.Sync.Max, max(disk.Sync.Min, disk.Sync.Max/(10*ms)*10*ms))
-	s.trySetting(&disk.Sync.Max, (disk.Sync.Max/(10*ms)+1)*10*ms)
-
-	s.trySetting(snapshots, defaults.Snapshots)
-	s.trySetting(&snapshots.Keep, defaults.Snapshots.Keep)
-	s.trySetting(&snapshots.Keep, 0)
-	s.trySetting(&snapshots.Chunk, defaults.Snapshots.Chunk)
-	s.trySetting(&snapshots.Every, max(1, snapshots.Every/10*10))
-
-	s.trySetting(&c.Quota, 0)
-	s.trySetting(&c.StepBudget, 0)
-	s.trySetting(&c.CorruptCheckTime, 0)
-	s.trySetting(&c.Timing, defaults.Timing)
-	s.trySetting(&c.Batch, defaults.Batch)
-	s.trySetting(&c.RaftLimits, defaults.RaftLimits)
-	s.trySetting(&c.Options.EmptyHeartbeat, false)
-	s.trySetting(&c.BeyondModel, false)
-	s.trySetting(&c.Members, 3)
-	s.trySetting(&c.Seed, 1)
-
-	for seed := uint64(2); c.Seed > 99 && seed <= 99; seed++ {
-		s.trySameSeed(func(x *fuzz.Case) { x.Config.Seed = seed })
+	for _, simplify := range []func(*raftsim.Config){
+		func(c *raftsim.Config) { c.Options = raft.EtcdOptions() },
+		func(c *raftsim.Config) { c.Options = raft.PaperOptions() },
+		func(c *raftsim.Config) { c.Clocks = defaults.Clocks },
+		func(c *raftsim.Config) { c.Clocks.Offset = 0 },
+		func(c *raftsim.Config) { c.Clocks.Drift = 0 },
+		func(c *raftsim.Config) { c.Network = defaults.Network },
+		func(c *raftsim.Config) { c.Network.Drop = 0 },
+		func(c *raftsim.Config) { c.Network.Duplicate = 0 },
+		func(c *raftsim.Config) { c.Network.PacketLoss = 0 },
+		func(c *raftsim.Config) { c.Network.Bandwidth = 0 },
+		func(c *raftsim.Config) { c.Network.Reorder = unit.Always },
+		func(c *raftsim.Config) { c.Network.Reorder = 0 },
+		func(c *raftsim.Config) { c.Network.Latency.Shape = random.Uniform },
+		func(c *raftsim.Config) { c.Network.Latency = defaults.Network.Latency },
+		func(c *raftsim.Config) { c.Network.Latency.Range = wholeMillis(c.Network.Latency.Range) },
+		func(c *raftsim.Config) { c.Network.Latency.Min = min(ms, c.Network.Latency.Max) },
+		func(c *raftsim.Config) { c.Network.Latency.Min = c.Network.Latency.Max },
+		func(c *raftsim.Config) { c.Network.Drop = unit.Always / 10 },
+		func(c *raftsim.Config) { c.Network.Drop = roundProbability(c.Network.Drop) },
+		func(c *raftsim.Config) { c.Network.Duplicate = roundProbability(c.Network.Duplicate) },
+		func(c *raftsim.Config) { c.Disk = defaults.Disk },
+		func(c *raftsim.Config) { c.Disk.Write = defaults.Disk.Write },
+		func(c *raftsim.Config) { c.Disk.Sync = wholeMillis(c.Disk.Sync) },
+		func(c *raftsim.Config) { c.Disk.Sync.Max = max(c.Disk.Sync.Min, c.Disk.Sync.Max/(10*ms)*10*ms) },
+		func(c *raftsim.Config) { c.Disk.Sync.Max = (c.Disk.Sync.Max/(10*ms) + 1) * 10 * ms },
+		func(c *raftsim.Config) { c.Snapshots = defaults.Snapshots },
+		func(c *raftsim.Config) { c.Snapshots.Keep = defaults.Snapshots.Keep },
+		func(c *raftsim.Config) { c.Snapshots.Keep = 0 },
+		func(c *raftsim.Config) { c.Snapshots.Chunk = defaults.Snapshots.Chunk },
+		func(c *raftsim.Config) { c.Snapshots.Every = max(1, c.Snapshots.Every/10*10) },
+		func(c *raftsim.Config) { c.Quota = 0 },
+		func(c *raftsim.Config) { c.StepBudget = 0 },
+		func(c *raftsim.Config) { c.CorruptCheckTime = 0 },
+		func(c *raftsim.Config) { c.Timing = defaults.Timing },
+		func(c *raftsim.Config) { c.Batch = defaults.Batch },
+		func(c *raftsim.Config) { c.RaftLimits = defaults.RaftLimits },
+		func(c *raftsim.Config) { c.Options.EmptyHeartbeat = false },
+		func(c *raftsim.Config) { c.BeyondModel = false },
+		func(c *raftsim.Config) { c.Members = 3 },
+		func(c *raftsim.Config) { c.Seed = 1 },
+	} {
+		s.tryIfShorter(func(c *fuzz.Case) { simplify(&c.Config) })
 	}
-}
 
-// trySetting is tryIfShorter for a new value of one setting, which must point into s.Best.Config.
-func (s *Shrinker) trySetting[T any](setting *T, value T) {
-	old := *setting
-	*setting = value
-	changed := s.Best.Clone()
-	*setting = old
-
-	s.tryIfShorter(func(c *fuzz.Case) { *c = changed.Clone() })
+	for seed := uint64(2); s.Best.Config.Seed > 99 && seed <= 99; seed++ {
+		s.trySameSeed(func(c *fuzz.Case) { c.Config.Seed = seed })
+	}
 }
 
 // snapshotMoreOften tries to lower the snapshot interval, so that fewer requests are needed to expose a snapshot bug.

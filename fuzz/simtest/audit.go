@@ -274,8 +274,7 @@ func formatScript(script []step, commonLabel string) string {
 // formatPaths returns a line with the first few distinct paths in sorted order, or "" if there is none.
 func formatPaths(label string, paths []string) string {
 	const maxPaths = 6
-	slices.Sort(paths)
-	paths = slices.Compact(paths)
+	paths = slices.Compact(slices.Sorted(slices.Values(paths)))
 	if len(paths) == 0 {
 		return ""
 	}

@@ -88,7 +88,12 @@ func (a Reconfigure) validate(s Scope) error {
 				s.InitialMembers()+1, MaxIDs, t)
 		}
 	}
-	return validate.Field("members", validateGroups(s, slices.Concat(a.Promote, a.Remove), nil))
+	for _, t := range slices.Concat(a.Promote, a.Remove) {
+		if err := t.Validate(s); err != nil {
+			return validate.Field("members", err)
+		}
+	}
+	return nil
 }
 
 func (a Reconfigure) retarget(r renamer) Action {

@@ -48,7 +48,9 @@ func ReadWatch(r *syntax.Reader, stopWords []string) (action.Watch, error) {
 		return watch, err
 	}
 
-	if watch.Validate() != nil { // only the keys can still be invalid
+	// An empty End means a single key, and "\x00" all keys from Key on.
+	hasEnd := watch.End != "" && watch.End != "\x00"
+	if watch.Key == "" || (hasEnd && watch.End <= watch.Key) {
 		return watch, fmt.Errorf("the range from %v up to %v is empty: %w",
 			kv.Span{Key: watch.Key}, kv.Span{Key: watch.End}, ErrEmptyRange)
 	}

@@ -16,7 +16,7 @@ import (
 // and the first without an attack is the remedy. It returns nil if the lesson is guided, or the section is a recording.
 func (l *Lesson) Level(section int) (*level.Level, error) {
 	text, err := markdown.ParseLesson(l.Markdown)
-	if err != nil || len(text.Opening.Wishes) == 0 || isRecording(text.Goals[section]) {
+	if err != nil || len(text.Wishes) == 0 || isRecording(text.Goals[section]) {
 		return nil, err
 	}
 
@@ -27,8 +27,8 @@ func (l *Lesson) Level(section int) (*level.Level, error) {
 	}
 
 	own := &text.Goals[section]
-	result := &level.Level{Attack: own.Moves, Clients: parseWishes(text.Opening.Wishes)}
-	for _, name := range text.Opening.Features {
+	result := &level.Level{Attack: own.Moves, Clients: parseWishes(text.Wishes)}
+	for _, name := range text.Features {
 		result.Features = append(result.Features, level.Feature(name))
 	}
 

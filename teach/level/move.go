@@ -14,7 +14,7 @@ import (
 // maxMoves limits a game, because moves can come from a link.
 const maxMoves = 40
 
-// The verbs of moves.
+// The verbs of moves. The searches try only those in anyMoves.
 const (
 	cut, split, join       = "cut", "split", "join"
 	crash, restart, reboot = "crash", "restart", "reboot"

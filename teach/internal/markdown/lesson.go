@@ -37,11 +37,11 @@ type Lesson struct {
 	Minutes   int    `json:"minutes"`
 	// BuildsOn lists the numbers of prerequisite lessons, such as "03".
 	BuildsOn []string `json:"-"`
-	// Figure lists what the figure shows.
-	Figure []string `json:"-"`
-	// Opening is the section of Intro. Its Cards are the clients' captions at the start. Its Features and Wishes make a
-	// Raft lesson a level, which is guided without wishes.
-	Opening Section `json:"-"`
+	// Figure lists what the figure shows, and Cards has the clients' captions at the start.
+	Figure []string          `json:"-"`
+	Cards  map[string]string `json:"-"`
+	// Features and Wishes make a Raft lesson a level. Without wishes, it is guided.
+	Features, Wishes []string `json:"-"`
 	// Bugs names the known bugs that break what the lesson teaches. The lesson and their pages link to each other.
 	Bugs []string `json:"bugs"`
 	// Notes are the remaining notes for the lecturer.
@@ -81,7 +81,7 @@ func ParseLesson(source []byte) (*Lesson, error) {
 	}
 
 	l := &Lesson{
-		Title: intro.Title, Intro: intro.Blocks, Opening: intro,
+		Title: intro.Title, Intro: intro.Blocks, Cards: intro.Cards, Features: intro.Features, Wishes: intro.Wishes,
 		Goals: rest[:n:n], Summary: rest[n], Reference: rest[n+1],
 	}
 	if !l.Reference.hasSpan(func(s Span) bool { return s.URL != "" }) ||

@@ -126,7 +126,7 @@ func buildRun(l *lessons.Lesson, text *markdown.Lesson, index int) (run *Run, er
 	run.Outcome = paragraphs[0].Items[0].String()
 	run.Why = paragraphs[1].Items[0].String()
 	for _, c := range run.Views[0].View.Turn.Still().Cluster.Clients {
-		run.Cards = append(run.Cards, Card{c.Name, text.Opening.Cards[c.Name], section.Cards[c.Name]})
+		run.Cards = append(run.Cards, Card{c.Name, text.Cards[c.Name], section.Cards[c.Name]})
 	}
 	return run, run.pointAt(section.PointsAt)
 }

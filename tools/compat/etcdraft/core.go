@@ -197,7 +197,12 @@ func (c *Core) refuse(request raft.RequestID, reason raft.RefusalReason) {
 
 // read requests a read index. A follower forwards the request if Options.Forward is set.
 func (c *Core) read(request raft.RequestID) {
-	if mayForward := c.config.Options.Forward && c.Leader() != 0; mayForward || c.requireLeader(request) {
+	switch {
+	case c.Leader() == 0:
+		c.refuse(request, raft.NoLeader)
+	case c.Role() != raft.Leader && !c.config.Options.Forward:
+		c.refuse(request, raft.NotLeader)
+	default:
 		c.reads = append(c.reads, request)
 		c.requestReadIndex(toEtcd(c.config.ID, c.config.ID, &raft.ReadIndex{Request: request}))
 	}
