@@ -33,6 +33,9 @@ const clientCount = 3
 // clientKeys are the keys that all clients of a key-value service read and write.
 var clientKeys = []string{"x", "y"}
 
+// isService reports whether the run tests a key-value service. That is known once its first member has started.
+func (c *cluster) isService() bool { return len(c.clients) > 0 }
+
 // serviceStarted is called when a member of a key-value service is ready. The first call starts the clients.
 func (c *cluster) serviceStarted(m *member, s *lab.Server) {
 	if len(c.clients) > 0 {
@@ -47,11 +50,7 @@ func (c *cluster) serviceStarted(m *member, s *lab.Server) {
 			currentOp:        &clients.Operation{Client: i},
 			observedVersions: map[string]uint64{},
 		}
-		client.node.goroutines = locks.NewMember(client.node.id, func() { progress.Add(1) })
-		client.node.goroutines.OnPoll = client.node.poll
-		if c.inspects {
-			client.node.inspector = newInspector(client.node)
-		}
+		client.node.trackGoroutines(func() { progress.Add(1) })
 		c.clients = append(c.clients, client)
 
 		start := func() {
@@ -174,9 +173,9 @@ func (c *cluster) observeClientMessage(call *rpcCall, kind trace.Kind) {
 		call.operation.Attempts++
 		call.caller.inspector.read(locks.Stack{})
 	case kind == trace.RequestArrived && c.checker.IsLeader(call.to):
-		c.fireTrigger(triggerEvent{faults.OnPropose, call.to, -1})
+		c.fireTrigger(faults.OnPropose, call.to, -1)
 	case kind == trace.ReplySent && call.arrived < c.now(): // a round trip to another member takes virtual time
-		c.fireTrigger(triggerEvent{faults.OnApply, call.to, -1})
+		c.fireTrigger(faults.OnApply, call.to, -1)
 	case kind == trace.ReplyArrived:
 		call.operation.Member = call.to
 	}

@@ -71,20 +71,21 @@ func (c *cluster) electionTimeout() time.Duration {
 	return c.measuredTimeout
 }
 
-// fireTrigger injects the faults that are waiting for this kind of protocol event, such as a granted vote.
-func (c *cluster) fireTrigger(event triggerEvent) {
+// fireTrigger injects the faults that are waiting for this kind of protocol event, such as a granted vote. peer is
+// the second member involved, or -1.
+func (c *cluster) fireTrigger(kind faults.Trigger, member, peer int) {
 	// Some delayed replies wait for this event, whatever its peer. They arrive 1 ns from now.
-	key := triggerEvent{event.kind, event.member, -1}
+	key := triggerEvent{kind, member, -1}
 	for _, arrive := range c.lateReplies[key] {
 		c.after(1, arrive)
 	}
 	delete(c.lateReplies, key)
 
 	c.armedFaults = slices.DeleteFunc(c.armedFaults, func(f faults.Fault) bool {
-		if f.When != event.kind {
+		if f.When != kind {
 			return false
 		}
-		c.after(1, func() { c.inject(f, event) })
+		c.after(1, func() { c.inject(f, triggerEvent{kind, member, peer}) })
 		return true
 	})
 }
@@ -108,7 +109,7 @@ func (c *cluster) observeRequest(call *rpcCall) {
 	r := call.request
 	if !r.Readable {
 		if call.operation == nil && c.checker.Leader() < 0 { // without a leader, it is probably about an election
-			c.fireTrigger(triggerEvent{faults.OnCampaign, call.from, call.to})
+			c.fireTrigger(faults.OnCampaign, call.from, call.to)
 		}
 		return
 	}
@@ -121,12 +122,12 @@ func (c *cluster) observeRequest(call *rpcCall) {
 
 	switch {
 	case r.Class == message.RequestVote && isNewTerm:
-		c.fireTrigger(triggerEvent{faults.OnCampaign, call.from, call.to})
+		c.fireTrigger(faults.OnCampaign, call.from, call.to)
 		c.lastCampaign = c.now()
 	case r.Class != message.RequestVote && (isNewTerm || !c.checker.IsLeader(call.from)):
 		// Only a leader sends entries, heartbeats and snapshots.
 		c.leaderSeen()
-		c.fireTrigger(triggerEvent{faults.OnElected, call.from, call.to})
+		c.fireTrigger(faults.OnElected, call.from, call.to)
 	}
 }
 
@@ -138,7 +139,7 @@ func (c *cluster) observeReply(call *rpcCall, e *trace.Event) {
 	}
 	if call.request.Class == message.InstallSnapshot && reply.Term <= call.request.Term {
 		c.coverage.SnapshotsInstalled += min(len(c.clients), 1) // a service does not show what it applies
-		c.fireTrigger(triggerEvent{faults.OnSnapshot, call.to, call.from})
+		c.fireTrigger(faults.OnSnapshot, call.to, call.from)
 	}
 
 	if !reply.OK {
@@ -146,11 +147,11 @@ func (c *cluster) observeReply(call *rpcCall, e *trace.Event) {
 	}
 	switch call.request.Class {
 	case message.RequestVote:
-		c.fireTrigger(triggerEvent{faults.OnVote, call.to, call.from})
+		c.fireTrigger(faults.OnVote, call.to, call.from)
 	case message.AppendEntries:
-		c.fireTrigger(triggerEvent{faults.OnAppend, call.to, call.from})
+		c.fireTrigger(faults.OnAppend, call.to, call.from)
 		if c.checker.IsOverwrite(e) {
-			c.fireTrigger(triggerEvent{faults.OnOverwrite, call.to, call.from})
+			c.fireTrigger(faults.OnOverwrite, call.to, call.from)
 		}
 	case message.Heartbeat, message.InstallSnapshot, message.OtherRPC:
 	}
@@ -165,13 +166,13 @@ func (c *cluster) guessElection(call *rpcCall) {
 		trigger = faults.OnElected
 	}
 	c.lastSaveSender = call.from
-	c.fireTrigger(triggerEvent{trigger, call.to, call.from})
+	c.fireTrigger(trigger, call.to, call.from)
 }
 
 // inject starts fault f and schedules its end. The triggering event determines which members f affects.
 func (c *cluster) inject(f faults.Fault, trigger triggerEvent) {
 	// No fault starts once the recovery has begun.
-	if c.recovery.start > 0 || (f.Action == faults.Burst && len(c.clients) > 0) { // a service proposes by itself
+	if c.recovery.start > 0 || (f.Action == faults.Burst && c.isService()) { // a service proposes by itself
 		return
 	}
 	isCrash := f.Action == faults.Crash || f.Action == faults.CrashAll

@@ -34,19 +34,6 @@ type inspector struct {
 	readAt time.Duration
 }
 
-// newInspector returns nil with the race detector, which would blame the program for the inspector's reads.
-func newInspector(n *Node) *inspector {
-	if hasRaceDetector() {
-		return nil
-	}
-
-	i := &inspector{
-		node: n, commands: map[string][]string{}, unlocks: map[int]locks.Stack{},
-	}
-	n.goroutines.OnLock = i.onLock
-	return i
-}
-
 func hasRaceDetector() bool {
 	info, ok := debug.ReadBuildInfo()
 	return ok && slices.Contains(info.Settings, debug.BuildSetting{Key: "-race", Value: "true"})
@@ -127,7 +114,7 @@ func (i *inspector) read(stack locks.Stack) {
 
 // movedCommands returns the commands that a log has gained or lost since its last reading.
 func (i *inspector) movedCommands(v message.Variable) []string {
-	if len(i.node.cluster.clients) > 0 { // no finding names the commands of a service, and its log can be long
+	if i.node.cluster.isService() { // no finding names the commands of a service, and its log can be long
 		return nil
 	}
 	before := i.commands[v.Name]

@@ -100,7 +100,7 @@ func (n *Node) newEvent(kind trace.Kind, entry trace.Entry) *trace.Event {
 // restoreSnapshot loads the saved snapshot into the state machine, and returns its last index, or nil if there is none.
 func (n *Node) restoreSnapshot() *trace.Entry {
 	index, hash, ok := message.DecodeSnapshot(n.snapshot)
-	if !ok || len(n.cluster.clients) > 0 { // a key-value service has its own format
+	if !ok || n.cluster.isService() { // a key-value service has its own format
 		return nil
 	}
 
@@ -114,7 +114,7 @@ func (c *cluster) entryApplied(e *trace.Event, hash uint64) {
 	if _, ok := c.appliedHashes[e.Entry.Index]; !ok {
 		c.appliedHashes[e.Entry.Index] = hash
 	}
-	c.fireTrigger(triggerEvent{faults.OnApply, e.Member, -1})
+	c.fireTrigger(faults.OnApply, e.Member, -1)
 	c.trackRecovery(e.Member, e.Entry.Index, e.Entry.Command)
 }
 

@@ -36,11 +36,7 @@ func (c *cluster) boot(m *member) {
 	node := &Node{
 		cluster: c, id: m.id, pendingCalls: map[*rpcCall]bool{}, state: m.state, snapshot: m.snapshot,
 	}
-	node.goroutines = locks.NewMember(m.id, node.beforeLock)
-	node.goroutines.OnPoll = node.poll
-	if c.inspects {
-		node.inspector = newInspector(node)
-	}
+	node.trackGoroutines(node.beforeLock)
 	m.node = node
 	if m.incarnation++; m.incarnation > 1 {
 		c.coverage.Restarts++
@@ -114,7 +110,7 @@ func (m *member) goUnpaused(f func()) {
 // askRole checks that m, which has just entered a term, doesn't report that it leads a term that it hasn't won.
 func (c *cluster) askRole(m *member) {
 	raft, node, began := m.raft, m.node, c.now()
-	if raft == nil || len(c.clients) > 0 || c.checker.IsLeader(m.id) { // a service might hide its Raft
+	if raft == nil || c.isService() || c.checker.IsLeader(m.id) { // a service might hide its Raft
 		return
 	}
 

@@ -175,10 +175,14 @@ func (c *cluster) sendRequest(call *rpcCall) {
 	c.after(delay, func() { c.deliverRequest(call) })
 
 	if again, ok := c.duplicateDelay(rng); ok && call.operation == nil {
-		copied := *call
-		copied.isDuplicate = true
-		c.after(delay+again, func() { c.deliverRequest(&copied) })
+		c.deliverDuplicate(*call, delay+again)
 	}
+}
+
+// deliverDuplicate delivers a copy of a request after a delay. Nobody waits for its reply.
+func (c *cluster) deliverDuplicate(call rpcCall, delay time.Duration) {
+	call.isDuplicate = true
+	c.after(delay, func() { c.deliverRequest(&call) })
 }
 
 // failCall simulates an RPC timeout: after a random delay, call returns to its sender without a reply.

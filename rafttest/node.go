@@ -64,6 +64,19 @@ func (n *Node) ID() int { return n.id }
 // Members returns the number of members.
 func (n *Node) Members() int { return len(n.cluster.members) }
 
+// trackGoroutines lets the simulation slow down and inspect the goroutines of a new node. They call beforeLock whenever
+// they are about to take a mutex.
+func (n *Node) trackGoroutines(beforeLock func()) {
+	n.goroutines = locks.NewMember(n.id, beforeLock)
+	n.goroutines.OnPoll = n.poll
+
+	// The race detector would blame the program for the inspector's reads.
+	if n.cluster.inspects && !hasRaceDetector() {
+		n.inspector = &inspector{node: n, commands: map[string][]string{}, unlocks: map[int]locks.Stack{}}
+		n.goroutines.OnLock = n.inspector.onLock
+	}
+}
+
 // hasCrashed reports whether this incarnation is over.
 func (n *Node) hasCrashed() bool {
 	n.cluster.mu.Lock()

@@ -137,7 +137,7 @@ func (c *cluster) proposalAccepted(node *Node, entry *trace.Entry, code []string
 
 	c.record(&trace.Event{Kind: trace.Proposed, Member: node.id, Entry: entry, Code: code})
 	c.leaderSeen()
-	c.fireTrigger(triggerEvent{faults.OnPropose, node.id, -1})
+	c.fireTrigger(faults.OnPropose, node.id, -1)
 }
 
 // buildTrace returns the trace of the finished run.

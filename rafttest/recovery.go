@@ -83,7 +83,7 @@ func (c *cluster) awaitProgress(since time.Duration) {
 	isTimeoutUnknown := c.measuredTimeout <= minObservation
 	if isTimeoutUnknown && c.now()-c.lastRequest > minLivenessLimit/2 {
 		silence := maxSilence // the first timeout may still be running, and waiting in silence is cheap
-		if len(c.clients) > 0 {
+		if c.isService() {
 			silence /= 10 // clients keep retrying
 		}
 		limit = max(limit, silence)
@@ -125,7 +125,7 @@ func (c *cluster) startRecovery() {
 		}
 	}
 
-	if len(c.clients) > 0 { // a service's progress is visible only to its clients
+	if c.isService() { // a service's progress is visible only to its clients
 		clear(c.recovery.waitingFor)
 	}
 	for _, k := range c.clients {
@@ -158,7 +158,7 @@ func (c *cluster) trackRecovery(id, index int, command string) {
 
 // proposeCommands periodically proposes a command to each apparent leader, and sometimes to all members.
 func (c *cluster) proposeCommands() {
-	if len(c.clients) > 0 {
+	if c.isService() {
 		// A key-value service gets its commands from its clients.
 		return
 	}
@@ -243,11 +243,9 @@ func (c *cluster) replayStaleRequests() {
 // redeliver delivers a duplicate of each kept request that matches, the latest first.
 func (c *cluster) redeliver(matches func(*rpcCall) bool) {
 	for i, call := range c.network.staleRequests {
-		copied := *call
 		if matches(call) {
-			copied.isDuplicate = true
 			// The copies arrive about a microsecond apart.
-			c.after(time.Duration(len(c.network.staleRequests)-i)*1001, func() { c.deliverRequest(&copied) })
+			c.deliverDuplicate(*call, time.Duration(len(c.network.staleRequests)-i)*1001)
 		}
 	}
 }
@@ -325,7 +323,7 @@ func (c *cluster) formatAwaited() (text string, member int) {
 		return "the first leader that sent a request", 0
 	case c.electionsOnly:
 		return "a new leader", ids[0]
-	case len(c.clients) > 0:
+	case c.isService():
 		return "the operations of " + c.formatClients(ids), max(c.checker.Leader(), 0)
 	default:
 		return fmt.Sprintf("members %v to apply a new command", ids), ids[0]
