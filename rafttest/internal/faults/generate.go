@@ -19,12 +19,13 @@ type Plan struct {
 // Generate derives a fault plan from seed, for a cluster of the given size. If members is 0, the seed also chooses the
 // size.
 func Generate(seed uint64, members int) Plan {
-	r := newRNG(BaseSeed(seed), 0)
+	base := BaseSeed(seed)
+	r := newRNG(base, 0)
 	p := Plan{Members: cmp.Or(members, r.pick(5, 3, 3))}
 
 	every := 1 + r.IntN(8)
 	// The sequence lateSnapshots has a Snapshots fault of its own.
-	if r.oneIn(2) && BaseSeed(seed)%32 != lateSnapshotsSeed {
+	if r.oneIn(2) && base%32 != lateSnapshotsSeed {
 		p.Faults = append(p.Faults, Fault{Action: Snapshots, Strength: float64(every)})
 	}
 	if r.oneIn(4) {
@@ -36,7 +37,7 @@ func Generate(seed uint64, members int) Plan {
 
 	// Most seeds combine one or two strategies. Some get a fixed sequence instead, which other faults would disturb.
 	count := 1 + r.IntN(2)
-	if generate, ok := sequences[BaseSeed(seed)%32]; ok {
+	if generate, ok := sequences[base%32]; ok {
 		p.Members = cmp.Or(members, 3)
 		p.Faults = append(p.Faults, generate(r)...)
 		count = 0
@@ -51,10 +52,10 @@ func Generate(seed uint64, members int) Plan {
 	p.Faults = slices.DeleteFunc(p.Faults, func(f Fault) bool { return f.After >= PhaseLength }) // never injected
 	slices.SortStableFunc(p.Faults, func(a, b Fault) int { return cmp.Compare(a.After, b.After) })
 
-	p.Faults = append(p.Faults, pauses(BaseSeed(seed))...)
+	p.Faults = append(p.Faults, pauses(base)...)
 	// A follow-up has the faults of its base seed, and more that wait for a deviation from Figure 2.
-	if seed != BaseSeed(seed) {
-		key := BaseSeed(seed) + seed/FollowUp*1_000_000 // another key would change the runs that the guide shows
+	if seed != base {
+		key := base + seed/FollowUp*1_000_000 // another key would change the runs that the guide shows
 		p.Faults = append(p.Faults, exploitDeviation(newRNG(key, 1))...)
 	}
 

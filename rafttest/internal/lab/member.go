@@ -82,7 +82,6 @@ func (m *raftMember) PersistedState() (state, snapshot []byte) {
 	return m.disk.ReadRaftState(), m.disk.ReadSnapshot()
 }
 
-// RPCReceivers returns the only value whose methods handle the member's RPCs: the student's Raft.
 // method returns the student's method with a name if it can be called with args, and otherwise the zero Value. Unlike
 // an interface, it allows any results, and a named type for the bytes of a snapshot.
 func (m *raftMember) method(name string, args ...any) reflect.Value {
@@ -94,6 +93,7 @@ func (m *raftMember) method(name string, args ...any) reflect.Value {
 	return method
 }
 
+// RPCReceivers returns the only value whose methods handle the member's RPCs: the student's Raft.
 func (m *raftMember) RPCReceivers() []any { return []any{m.raft} }
 
 // snapshottingMember is a member whose Raft has the method Snapshot, as in the labs since 2021.

@@ -107,13 +107,12 @@ func (l *ServiceAdapter) Start(n Node, maxRaftState int) *Server {
 
 // servicesOf returns the RPC receivers, a key-value server and its Raft, from the result of StartKVServer. Since 2025
 // that result is a slice of both; before, it is the server, with its Raft in the field rf.
-func servicesOf(result reflect.Value) []any {
+func servicesOf(result reflect.Value) (list []any) {
 	if result.Kind() != reflect.Slice {
 		return []any{result.Interface(), unexportedField(result.Elem(), "rf").Interface()}
 	}
-	list := make([]any, result.Len())
-	for i := range list {
-		list[i] = result.Index(i).Interface()
+	for _, service := range result.Seq2() {
+		list = append(list, service.Interface())
 	}
 	return list
 }

@@ -2,7 +2,6 @@ package message
 
 import (
 	"cmp"
-	"fmt"
 	"reflect"
 	"slices"
 	"strings"
@@ -103,6 +102,9 @@ func roleOf(field reflect.StructField, parent reflect.Type) role {
 	return commandRole
 }
 
+// noteProblem records why the message can't be read, unless an earlier problem is known.
+func (r *reader) noteProblem(problem string) { r.problem = cmp.Or(r.problem, problem) }
+
 // has reports whether some field may have the role.
 func (r *reader) has(role role) bool { return len(r.candidates[role]) > 0 }
 
@@ -124,10 +126,9 @@ func (r *reader) get(role role, standardNames ...string) reflect.Value {
 		v, _ := r.value.FieldByIndexErr(found[0]) // an embedded pointer may be nil
 		return Field(v)
 	case len(names) == 0:
-		r.problem = cmp.Or(r.problem, "has no field recognized as "+standardNames[0])
+		r.noteProblem("has no field recognized as " + standardNames[0])
 	default:
-		r.problem = cmp.Or(r.problem,
-			fmt.Sprintf("has several fields that could be %s: %s", standardNames[0], strings.Join(names, ", ")))
+		r.noteProblem("has several fields that could be " + standardNames[0] + ": " + strings.Join(names, ", "))
 	}
 	return reflect.Value{}
 }

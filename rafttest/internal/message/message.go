@@ -2,7 +2,6 @@
 package message
 
 import (
-	"cmp"
 	"encoding/json"
 	"fmt"
 	"reflect"
@@ -112,7 +111,7 @@ func ReadRequest(method string, args any) Message {
 		} else {
 			readPosition("lastIncluded")
 			if r.has(kindRole) && m.Index == 0 { // the fields are for other kinds
-				r.problem = cmp.Or(r.problem, "has no field recognized as lastIncludedIndex")
+				r.noteProblem("has no field recognized as lastIncludedIndex")
 			}
 		}
 		if r.has(doneRole) && !isTrue(r.get(doneRole, "done")) {
@@ -175,7 +174,7 @@ func ReadReply(method string, request *Message, reply any) Message {
 		hasTerm := m.Term > 0 || request.Term == 0
 		m.OK = !isTrue(r.get(rejectRole, "reject")) && hasTerm && m.Term <= request.Term
 		if !hasTerm && !containsAny(r.kind(), "heartbeat") {
-			r.problem = cmp.Or(r.problem, "has no term")
+			r.noteProblem("has no term")
 		}
 		// etcd's raft ignores its log for heartbeats, and for entries that begin before its commit index.
 		short := r.has(indexRole) && Int(r.value, "Index") < request.Index+len(request.Entries)
@@ -196,7 +195,7 @@ func ReadReply(method string, request *Message, reply any) Message {
 // readEntries extracts the term and command of each log entry in the message.
 func (r *reader) readEntries() (entries []Entry) {
 	if !r.has(entriesRole) {
-		r.problem = cmp.Or(r.problem, "has no slice of entries with a field recognized as their term")
+		r.noteProblem("has no slice of entries with a field recognized as their term")
 	}
 
 	list := r.get(entriesRole, "entries")
@@ -212,7 +211,7 @@ func (r *reader) readEntries() (entries []Entry) {
 			entries[i].Command = FormatCommand(command.Interface())
 		}
 		if e.problem != "" {
-			r.problem = cmp.Or(r.problem, "has an entry that "+e.problem)
+			r.noteProblem("has an entry that " + e.problem)
 		}
 	}
 	return entries

@@ -97,6 +97,10 @@ type variableReader struct {
 	seen map[reflect.Value]bool
 }
 
+func (r *variableReader) add(name, value string) {
+	r.list = append(r.list, Variable{Name: name, Value: value})
+}
+
 const maxDepth, maxElements = 4, 9
 
 func (r *variableReader) read(name string, v reflect.Value, depth int) {
@@ -118,21 +122,21 @@ func (r *variableReader) read(name string, v reflect.Value, depth int) {
 			r.read(name+"[0].Index", Field(v.Index(0), "Index"), depth)
 		}
 	case kind == reflect.Slice && v.Type().Elem().Kind() == reflect.Uint8:
-		r.list = append(r.list, Variable{Name: name, Value: formatValue(v, false)})
+		r.add(name, formatValue(v, false))
 	case (kind == reflect.Slice || kind == reflect.Array) && v.Len() <= maxElements:
 		r.readElements(name, v, depth)
 	case isTimestamp(v):
-		r.list = append(r.list, Variable{Name: name, Value: "(a time)"})
+		r.add(name, "(a time)")
 	case v.CanFloat():
-		r.list = append(r.list, Variable{Name: name, Value: strconv.FormatFloat(v.Float(), 'g', -1, v.Type().Bits())})
+		r.add(name, strconv.FormatFloat(v.Float(), 'g', -1, v.Type().Bits()))
 	case v.CanInt():
-		r.list = append(r.list, Variable{Name: name, Value: strconv.FormatInt(v.Int(), 10)})
+		r.add(name, strconv.FormatInt(v.Int(), 10))
 	case v.CanUint():
-		r.list = append(r.list, Variable{Name: name, Value: strconv.FormatUint(v.Uint(), 10)})
+		r.add(name, strconv.FormatUint(v.Uint(), 10))
 	case kind == reflect.Bool:
-		r.list = append(r.list, Variable{Name: name, Value: strconv.FormatBool(v.Bool())})
+		r.add(name, strconv.FormatBool(v.Bool()))
 	case kind == reflect.String:
-		r.list = append(r.list, Variable{Name: name, Value: strconv.Quote(markup.Clip(v.String(), 20))})
+		r.add(name, strconv.Quote(markup.Clip(v.String(), 20)))
 	}
 }
 
@@ -147,7 +151,7 @@ func (r *variableReader) readElements(name string, v reflect.Value, depth int) {
 		}
 	}
 	if numbers != nil {
-		r.list = append(r.list, Variable{Name: name, Value: fmt.Sprint(numbers)})
+		r.add(name, fmt.Sprint(numbers))
 	}
 }
 

@@ -69,7 +69,7 @@ func Begin(config Config) *Test {
 	var seeded source
 	seeded.state.Store(mix.Bits(config.Seed))
 	t := &Test{config: config, rng: rand.New(&seeded), Timeout: time.NewTimer(maxTime)}
-	time.Sleep(t.random(time.Minute)) // for programs that take their seed from the clock
+	time.Sleep(t.rng.N(time.Minute)) // for programs that take their seed from the clock
 	t.began = time.Now()
 	t.network = network{from: map[string]int{}, to: map[string]int{}, services: map[int][]any{}}
 
@@ -116,12 +116,10 @@ func (t *Test) AwaitTurn() {
 	}
 }
 
-func (t *Test) random(limit time.Duration) time.Duration { return t.rng.N(limit) }
-
 // Jitter returns a random duration below limit.
 func (t *Test) Jitter(limit time.Duration) time.Duration {
 	t.AwaitTurn()
-	return t.random(limit)
+	return t.rng.N(limit)
 }
 
 // sleep sleeps for about d.
