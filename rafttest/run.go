@@ -101,7 +101,7 @@ func Run(t *testing.T, start Start, options ...Option) {
 func prepareSearch(t *testing.T) {
 	t.Helper()
 	if *debugFlag != "" {
-		if _, err := locks.Rebuild(t.Context(), t.TempDir(), *debugFlag); err != nil {
+		if err := locks.BuildForDebugger(t.Context(), t.TempDir(), *debugFlag); err != nil {
 			t.Fatal(err)
 		}
 		t.Skipf("built %s", *debugFlag)
@@ -118,7 +118,7 @@ var debugFlag = flag.String("castaway.debug", "",
 // rebuild returns the test binary with mutexes that work in virtual time. If it can't be built, it returns this binary
 // and the reason.
 func rebuild(t *testing.T) (program, failure string) {
-	program, err := locks.Rebuild(t.Context(), t.TempDir(), "")
+	program, err := locks.Rebuild(t.Context(), t.TempDir())
 	if err != nil {
 		return os.Args[0], "the test can't be rebuilt with simulated mutexes and realistic timers: " + err.Error()
 	}

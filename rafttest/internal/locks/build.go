@@ -55,11 +55,8 @@ func Rewrite(list []byte, dir string, replace map[string]string, readFile func(s
 }
 
 // Rebuild returns the path of this test binary with substituted mutexes. It builds that with the same flags if
-// necessary, using dir for temporary files. If debugFile is set, it writes a build for a debugger there.
-func Rebuild(ctx context.Context, dir, debugFile string) (string, error) {
-	if debugFile != "" {
-		return debugFile, buildForDebugger(ctx, dir, debugFile)
-	}
+// necessary, using dir for temporary files.
+func Rebuild(ctx context.Context, dir string) (string, error) {
 	if Substituted {
 		return os.Executable()
 	}
@@ -83,7 +80,8 @@ func isForDebugger(flag string) bool {
 	return strings.HasPrefix(flag, "-gcflags") && strings.Contains(flag, "-N")
 }
 
-func buildForDebugger(ctx context.Context, dir, program string) error {
+// BuildForDebugger is like Rebuild, but turns off optimizations and writes the binary to the file named program.
+func BuildForDebugger(ctx context.Context, dir, program string) error {
 	b, err := gotest.NewBuild(dir)
 	if err != nil {
 		return err
