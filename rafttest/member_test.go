@@ -61,7 +61,7 @@ func TestStateInNewTerm(t *testing.T) {
 		for seed := uint64(0); f == nil && seed < 5; seed++ {
 			f = rafttest.TraceOf(t, start, seed).Finding
 		}
-		isClaim := func(e trace.Event) bool { return e.Kind == trace.ClaimedLeadership }
+		isClaim := func(e *trace.Event) bool { return e.Kind == trace.ClaimedLeadership }
 		if (f == nil) != (name == "correct") || (f != nil && !slices.ContainsFunc(f.Events, isClaim)) {
 			t.Errorf("%s: got %+v", name, f)
 		}

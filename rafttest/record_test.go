@@ -64,7 +64,7 @@ func TestFindingsQuoteTheRun(t *testing.T) {
 				if e.Request != nil {
 					e.Entry = nil
 				}
-				if recorded := run.Events[e.Number-1]; !reflect.DeepEqual(&e, recorded) {
+				if recorded := run.Events[e.Number-1]; !reflect.DeepEqual(e, recorded) {
 					t.Errorf("%s: %v is quoted as %v", mistake, recorded, &e)
 				}
 			}

@@ -296,7 +296,7 @@ func (c *cluster) noProgress() *trace.Finding {
 	}
 	end := c.record(&trace.Event{Kind: trace.TimedOut, Member: -1, Value: awaited})
 	f := trace.NewFinding(property, append(events, c.recorder.last(trace.AllFaultsEnded, -1), end)...)
-	f.Events = slices.CompactFunc(f.Events, func(a, b trace.Event) bool { return a.Number == b.Number })
+	f.Events = slices.CompactFunc(f.Events, func(a, b *trace.Event) bool { return a.Number == b.Number })
 	return f
 }
 

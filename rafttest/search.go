@@ -267,7 +267,7 @@ func (s *seedSearch) spawnWorker(t workerTask) workerResults {
 	case len(exit.Records) == 0:
 		return workerResults{setupError: "rafttest: the worker process exited before its first run:\n" + exit.Output}
 	}
-	return collectResults(t, exit.Records[1:], []byte(exit.Output))
+	return collectResults(t, exit.Records[1:], exit.Output)
 }
 
 // logProgress shows with -v, at most every ten seconds, that the search continues.

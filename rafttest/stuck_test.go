@@ -79,7 +79,7 @@ func TestBlockedEventLoop(t *testing.T) {
 		for seed := uint64(0); f == nil && (seed < 3 || (mistake != "" && seed < 50)); seed++ {
 			f = rafttest.TraceOf(t, start, seed).Finding
 		}
-		isUnanswered := func(e trace.Event) bool { return e.Kind == trace.Unanswered }
+		isUnanswered := func(e *trace.Event) bool { return e.Kind == trace.Unanswered }
 		if (f == nil) != (mistake == "") || (f != nil && !slices.ContainsFunc(f.Events, isUnanswered)) {
 			t.Errorf("with the mistake %q: %+v", mistake, f)
 		}

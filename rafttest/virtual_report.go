@@ -124,7 +124,7 @@ func (r *testResult) signature() string {
 	if r.End != nil {
 		return fmt.Sprint(r.End.Length, testLogLine.FindAllString(address.ReplaceAllString(r.output, ""), -1))
 	}
-	return failure.Crash([]byte(r.output)).Last().String()
+	return failure.Crash(r.output).Last().String()
 }
 
 func (r *testResult) formatHeadline() string {
@@ -146,9 +146,7 @@ func (r *testResult) causes() (events []*trace.Event) {
 		events = r.End.Waits
 	}
 	if (r.End == nil && r.Stall == "" && !r.isCutOff) || goruntime.HasRace(r.output) {
-		for _, e := range failure.Crash([]byte(r.output)).Events {
-			events = append(events, &e)
-		}
+		events = append(events, failure.Crash(r.output).Events...)
 	}
 	return events
 }

@@ -169,7 +169,7 @@ type workerResults struct {
 
 // collectResults summarizes the records of a worker. If the worker died during a run, the cause is taken
 // from output, its stdout and stderr.
-func collectResults(t workerTask, lines []workerRecord, output []byte) workerResults {
+func collectResults(t workerTask, lines []workerRecord, output string) workerResults {
 	r := workerResults{nextSeed: t.From}
 	var run *trace.Run // the run in progress
 	for _, l := range lines {
@@ -216,7 +216,7 @@ func collectResults(t workerTask, lines []workerRecord, output []byte) workerRes
 		run.Finding.Last().MemberName = clientName(run.Finding.Last().Member, run.Members)
 		r.runs++
 		r.findings = append(r.findings, run)
-	} else if goruntime.HasRace(string(output)) {
+	} else if goruntime.HasRace(output) {
 		r.dataRace = failure.Crash(output)
 	}
 	return r

@@ -150,11 +150,3 @@ func Races(output string) (races []Race) {
 	}
 	return races
 }
-
-// FirstRace returns the accesses in the first report of the race detector, as far as they can be read.
-func FirstRace(output string) []Access {
-	if races := Races(output); len(races) > 0 {
-		return races[0].Accesses
-	}
-	return nil
-}

@@ -39,20 +39,20 @@ const (
 //
 // Nothing is written to the submission. An overlay puts the test beside the student's code, and hides the student's
 // own tests. A workspace adds rafttest to the module, which keeps its own version of the language.
-func (g *grader) build(ctx context.Context, w workspace) (program string, output []byte, err error) {
+func (g *grader) build(ctx context.Context, w workspace) (program, output string, err error) {
 	r := w.raft
 	test := filepath.Join(w.dir, "castaway_test.go")
 	_, adapter := g.entryPoints()
 	text := fmt.Appendf(nil, defaultTest, r.name, adapter)
 	if g.test != "" {
 		if text, err = os.ReadFile(g.test); err != nil {
-			return "", nil, err
+			return "", "", err
 		}
 	}
 
 	tests, err := goFiles(r.dir, true)
 	if err != nil {
-		return "", nil, err
+		return "", "", err
 	}
 	replace := map[string]string{}
 	for _, name := range tests {
@@ -61,11 +61,11 @@ func (g *grader) build(ctx context.Context, w workspace) (program string, output
 	}
 	replace[filepath.Join(r.dir, "castaway_test.go")] = test
 	if err := os.WriteFile(test, text, 0o600); err != nil {
-		return "", nil, err
+		return "", "", err
 	}
 
 	if err := writeWorkspace(w.dir, r.module); err != nil {
-		return "", nil, err
+		return "", "", err
 	}
 	withOverlay := func(command goCommand, replace map[string]string, args ...string) *exec.Cmd {
 		overlay, err := gotest.WriteOverlay(w.dir, replace)
@@ -76,7 +76,7 @@ func (g *grader) build(ctx context.Context, w workspace) (program string, output
 
 	if w.sandbox != nil {
 		if err := os.CopyFS(w.output, os.DirFS(w.sandbox.baseCache())); err != nil {
-			return "", nil, err
+			return "", "", err
 		}
 		// Its errors might quote any file, so they are left for the sandboxed build to find.
 		_, _ = runAndCapture(withOverlay(w.downloadCommand, replace))
@@ -99,7 +99,7 @@ func (g *grader) build(ctx context.Context, w workspace) (program string, output
 		cmd := withOverlay(w.command, replace, "test", "-c", "-vet=off", "-ldflags=-w", "-o", program)
 		// Without a process, the go command has not started, which is not the submission's fault.
 		if output, err = runAndCapture(cmd); err == nil || cmd.Process == nil {
-			return program, nil, err
+			return program, "", err
 		}
 	}
 	return "", output, nil
@@ -117,16 +117,16 @@ func (g *grader) entryPoints() (constructor, adapter string) {
 // downloaded is no such error. It must be called after build, with the same w.
 func hasCompileError(ctx context.Context, w workspace) bool {
 	output, err := runAndCapture(w.command(ctx, "build", "-mod=readonly", "-o", os.DevNull, "."))
-	return err != nil && strings.Contains("\n"+string(output), "\n# ") // the go command's heading for compiler output
+	return err != nil && strings.Contains("\n"+output, "\n# ") // the go command's heading for compiler output
 }
 
 // runAndCapture runs a command, kills any processes that it leaves behind, and returns the end of its output.
-func runAndCapture(cmd *exec.Cmd) ([]byte, error) {
+func runAndCapture(cmd *exec.Cmd) (string, error) {
 	var output tail.Buffer
 	cmd.Stdout, cmd.Stderr = &output, &output
 	err := cmd.Run()
 	if cmd.Process != nil {
 		_ = killProcessGroup(cmd) // usually none are left
 	}
-	return output.Bytes(), err
+	return string(output.Bytes()), err
 }

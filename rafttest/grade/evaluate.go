@@ -32,7 +32,7 @@ func (g *grader) evaluate(ctx context.Context, s submission, dir string) (outcom
 			return outcome{}, err
 		}
 		if err := unpack(s.path, root); err != nil {
-			return untestable("The archive can't be read: "+err.Error()+".", ""), nil
+			return untestable("The archive can't be read: " + err.Error() + "."), nil
 		}
 	}
 	root, err := realPath(root)
@@ -43,7 +43,7 @@ func (g *grader) evaluate(ctx context.Context, s submission, dir string) (outcom
 	constructor, _ := g.entryPoints()
 	raft, err := g.findRaft(root, constructor)
 	if err != nil {
-		return untestable("There is nothing to test: "+err.Error()+".", ""), nil
+		return untestable("There is nothing to test: " + err.Error() + "."), nil
 	}
 	hasModule := raft.module != ""
 	if !hasModule {
@@ -54,7 +54,7 @@ func (g *grader) evaluate(ctx context.Context, s submission, dir string) (outcom
 		}
 		root = filepath.Join(dir, "module")
 		if err := copyAsModule(src, root); err != nil {
-			return untestable("The files can't be copied: "+err.Error()+".", ""), nil
+			return untestable("The files can't be copied: " + err.Error() + "."), nil
 		}
 		raft.root, raft.module = root, root
 		raft.dir = root + strings.TrimPrefix(raft.dir, src)
@@ -68,12 +68,13 @@ func (g *grader) evaluate(ctx context.Context, s submission, dir string) (outcom
 	case err != nil:
 		return outcome{}, err
 	case program == "":
-		text := strings.ReplaceAll(string(output), root+string(filepath.Separator), "")
+		output = strings.ReplaceAll(output, root+string(filepath.Separator), "")
+		r := row{Result: resultFailed, Sentence: firstError(output)}
 		// Without a go.mod, the Go version and the import paths are our guesses, and may be what the compiler rejects.
 		if !hasModule || !hasCompileError(ctx, w) {
-			return untestable(firstError(text), text), nil
+			r.Result = resultUntestable
 		}
-		return fallbackOutcome(row{Result: resultFailed, Sentence: firstError(text)}, []byte(text)), nil
+		return fallbackOutcome(r, output), nil
 	}
 	return g.runTest(ctx, program, dir)
 }
@@ -107,7 +108,7 @@ func (g *grader) runTest(ctx context.Context, program, dir string) (outcome, err
 	case ctx.Err() != nil:
 		return g.timeoutOutcome(), nil
 	case err == nil && r.SetupError+r.Untestable != "":
-		return untestable(cmp.Or(r.SetupError, r.Untestable), ""), nil
+		return untestable(cmp.Or(r.SetupError, r.Untestable)), nil
 	case err != nil, r.Runs == 0, failed != nil: // the test binary crashed or exited early
 		return fallbackOutcome(findingRow(failure.Crash(output), r.Runs), output), nil
 	}
@@ -187,14 +188,14 @@ func failureRow(r trace.Result) row {
 }
 
 // untestable returns the outcome of a submission that the test can't run, although it may be correct. summary gives
-// the reason in one sentence, and output is the go command's output, if any.
-func untestable(summary, output string) outcome {
-	return fallbackOutcome(row{Result: resultUntestable, Sentence: summary}, []byte(output))
+// the reason in one sentence.
+func untestable(summary string) outcome {
+	return fallbackOutcome(row{Result: resultUntestable, Sentence: summary}, "")
 }
 
 // timeoutOutcome returns the outcome of a submission whose build or test has timed out.
 func (g *grader) timeoutOutcome() outcome {
-	return untestable(fmt.Sprintf("The test didn't finish within %v.", g.timeout), "")
+	return untestable(fmt.Sprintf("The test didn't finish within %v.", g.timeout))
 }
 
 // firstError returns the first line of a compiler's output that names an error.

@@ -81,15 +81,15 @@ func link(r row) *markup.Writer {
 const maxOutputBytes = 10_000
 
 // fallbackOutcome returns the outcome of a submission whose test wrote no report. Its page has the program's output.
-func fallbackOutcome(r row, output []byte) outcome {
+func fallbackOutcome(r row, output string) outcome {
 	if len(output) > maxOutputBytes {
-		output = append([]byte("…"), output[len(output)-maxOutputBytes:]...)
+		output = "…" + output[len(output)-maxOutputBytes:]
 	}
 
 	w := markup.NewPage(r.Result, "")
 	w.Printf("<p>%s</p>\n<h1>%s</h1>\n", r.Result, r.Sentence)
-	if len(output) > 0 {
-		w.Printf("<h2>Output</h2><pre>%s</pre>\n", string(output))
+	if output != "" {
+		w.Printf("<h2>Output</h2><pre>%s</pre>\n", output)
 	}
 	return outcome{r, []byte(w.String())}
 }

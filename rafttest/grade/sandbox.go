@@ -33,7 +33,7 @@ If you trust the submissions, or this machine has nothing to protect, add -no-is
 func newSandbox(ctx context.Context, private ...string) (*sandbox, error) {
 	bwrap, err := exec.LookPath("bwrap")
 	s := &sandbox{bwrap: bwrap, private: private}
-	var output []byte
+	var output string
 	if err == nil {
 		output, err = runAndCapture(s.command(ctx, "/", []string{}, nil, "/bin/true"))
 	}

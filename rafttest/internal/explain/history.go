@@ -120,9 +120,9 @@ func history(run *trace.Run) []*trace.Event {
 			}
 			if e.Kind == trace.Started {
 				h.addRestart(e.Member, e.Number)
-				h.addLostSnapshot(&e)
+				h.addLostSnapshot(e)
 			}
-			if isSnapshotEvent(&e) {
+			if isSnapshotEvent(e) {
 				h.addSnapshotOrigin(cmp.Or(e.SnapshotIndex, e.Entry.Index), e.Number)
 			}
 		}
@@ -138,7 +138,7 @@ func history(run *trace.Run) []*trace.Event {
 	}
 	for _, e := range run.Finding.Events {
 		if e.Kind == trace.ClientReturned {
-			h.addReplies(&e)
+			h.addReplies(e)
 		}
 	}
 	return lists.Filter(h.all, func(e *trace.Event) bool { return h.isSelected[e] })

@@ -58,7 +58,7 @@ func writeEvents(w *markup.Writer, run *trace.Run, events []*trace.Event) {
 	x := func(member int) int { return member*laneWidth + laneWidth/2 }
 	for _, e := range events {
 		class := ""
-		isSame := func(f trace.Event) bool { return f.Number == e.Number }
+		isSame := func(f *trace.Event) bool { return f.Number == e.Number }
 		if run.Finding != nil && slices.ContainsFunc(run.Finding.Events, isSame) {
 			class = "evidence"
 		}

@@ -53,12 +53,10 @@ func sections(run *trace.Run) []section {
 
 func findingSection(title string, f *trace.Finding) section {
 	d := trace.Properties[f.Property]
-	s := section{title: title, introduction: d.Statement, advice: "Common causes in any Raft: " + d.UsualCauses}
+	s := section{title: title, introduction: d.Statement, events: f.Events}
+	s.advice = "Common causes in any Raft: " + d.UsualCauses
 	if f.Property == trace.ClientProgress || f.Property == trace.Linearizability {
 		s.advice = "Common causes in any service: " + d.UsualCauses
-	}
-	for i := range f.Events {
-		s.events = append(s.events, &f.Events[i])
 	}
 	return s
 }

@@ -33,7 +33,7 @@ func TestDataRace(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	f := Crash(output)
+	f := Crash(string(output))
 	want := []string{"raft.go:17 in (*Raft).startElection", "raft.go:11 in (*Raft).GetState"}
 	if f.Property != trace.NoDataRace || !slices.Equal([]string{f.Events[0].Code[0], f.Last().Code[0]}, want) {
 		t.Errorf("got %+v, want the lines %q", f, want)

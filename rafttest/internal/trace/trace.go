@@ -68,18 +68,18 @@ func (r *Run) ClipFaults() {
 // false exactly where the code under test does not work as expected.
 type Finding struct {
 	Property Property
-	Events   []Event
+	Events   []*Event
 }
 
-// NewFinding returns a finding with the events that are not nil, in the order of the run.
+// NewFinding returns a finding with copies of the events that are not nil, in the order of the run.
 func NewFinding(p Property, events ...*Event) *Finding {
 	f := &Finding{Property: p}
 	for _, e := range events {
 		if e != nil {
-			f.Events = append(f.Events, *e)
+			f.Events = append(f.Events, new(*e))
 		}
 	}
-	slices.SortStableFunc(f.Events, func(a, b Event) int { return a.Number - b.Number })
+	slices.SortStableFunc(f.Events, func(a, b *Event) int { return a.Number - b.Number })
 	return f
 }
 
@@ -87,7 +87,7 @@ func NewFinding(p Property, events ...*Event) *Finding {
 func (f *Finding) IsViolation() bool { return f != nil && !Properties[f.Property].IsRule }
 
 // Last returns the event that completes the contradiction.
-func (f *Finding) Last() *Event { return &f.Events[len(f.Events)-1] }
+func (f *Finding) Last() *Event { return f.Events[len(f.Events)-1] }
 
 // Result is the outcome of one call of rafttest.Run, as -castaway.json writes it. One with a Failure may be followed
 // by those of further runs, which have only counts and coverage.
