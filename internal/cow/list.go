@@ -1,5 +1,7 @@
 package cow
 
+import "slices"
+
 // Each level of a List consumes fanoutBits bits of an index.
 const (
 	fanoutBits = 5
@@ -92,18 +94,12 @@ func (l *List[T]) Truncate(n int) {
 	// Cut off everything to the right of the path to the last value.
 	last := n - 1
 	leaf := l.ownedLeaf(last)
-	leaf.values = truncateSlice(leaf.values, last%fanout+1)
+	leaf.values = slices.Delete(leaf.values, last%fanout+1, len(leaf.values))
 	at := l.root
 	for shift := l.height * fanoutBits; shift > 0; shift -= fanoutBits {
-		at.children = truncateSlice(at.children, (last>>shift)%fanout+1)
+		at.children = slices.Delete(at.children, (last>>shift)%fanout+1, len(at.children))
 		at = at.children[len(at.children)-1]
 	}
-}
-
-// truncateSlice keeps the first n elements and clears the others.
-func truncateSlice[E any](list []E, n int) []E {
-	clear(list[n:])
-	return list[:n]
 }
 
 // ownedLeaf returns the leaf for index i ≤ Len, ready to be modified. It copies the nodes on the path that are shared

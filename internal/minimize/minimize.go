@@ -13,7 +13,6 @@ func List[T any](list []T, ok func([]T) bool) []T {
 			if ok(rest) {
 				list = rest
 			}
-			end = min(end, len(list)+size)
 		}
 	}
 	return list

@@ -12,11 +12,9 @@ func Distance(a, b string) int {
 		row := make([]int, len(b)+1)
 		row[0] = i + 1
 		for j := range len(b) {
-			row[j+1] = min(above[j+1], row[j]) + 1
+			row[j+1] = min(above[j+1], row[j], above[j]) + 1
 			if a[i] == b[j] {
 				row[j+1] = min(row[j+1], above[j])
-			} else {
-				row[j+1] = min(row[j+1], above[j]+1)
 			}
 			if i > 0 && j > 0 && a[i] == b[j-1] && a[i-1] == b[j] {
 				row[j+1] = min(row[j+1], previous[j-1]+1)

@@ -51,8 +51,7 @@ func (x *OptionSet) Parse(r *Reader) (args []string, err error) {
 			break
 		}
 
-		r.remaining = r.remaining[1:]
-		r.at = w.Offset
+		r.advance()
 		switch {
 		case x.isArgument(w):
 			args = append(args, w.Text)

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/castaway-kv/castaway/internal/english"
+	"github.com/castaway-kv/castaway/internal/lists"
 )
 
 // Reader consumes the words of a line one by one, and tracks the position for errors.
@@ -51,11 +52,15 @@ func (r *Reader) Next(expected string) (string, error) {
 		r.at = r.end
 		return "", fmt.Errorf("the line ends too early: expected %s", expected)
 	}
+	return r.advance(), nil
+}
 
+// advance consumes the next word, which must exist, and returns its text.
+func (r *Reader) advance() string {
 	w := r.remaining[0]
 	r.remaining = r.remaining[1:]
 	r.at = w.Offset
-	return w.Text, nil
+	return w.Text
 }
 
 // Accept consumes the next word if it is the given keyword without quotes, and reports whether it did.
@@ -63,9 +68,7 @@ func (r *Reader) Accept(text string) bool {
 	if r.Done() || r.remaining[0].Literal || r.Peek() != text {
 		return false
 	}
-
-	r.at = r.remaining[0].Offset
-	r.remaining = r.remaining[1:]
+	r.advance()
 	return true
 }
 
@@ -85,7 +88,7 @@ func (r *Reader) Choice(kind string, validWords ...string) (string, error) {
 		return r.Next(english.Alternatives(validWords))
 	}
 
-	text, _ := r.Next("")
+	text := r.advance()
 	if slices.Contains(validWords, text) {
 		return text, nil
 	}
@@ -137,10 +140,4 @@ func IsDigits(s string) bool {
 }
 
 // Names returns the String of each value, for use as a list of valid words.
-func Names[K fmt.Stringer](kinds []K) []string {
-	var names []string
-	for _, k := range kinds {
-		names = append(names, k.String())
-	}
-	return names
-}
+func Names[K fmt.Stringer](kinds []K) []string { return lists.Map(kinds, K.String) }

@@ -3,6 +3,7 @@ package syntax
 import (
 	"strings"
 
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/internal/text/escape"
 )
 
@@ -35,10 +36,4 @@ func quoteWithEscapes(text string) string {
 }
 
 // ShellJoin returns a command line that a POSIX shell splits into args.
-func ShellJoin(args []string) string {
-	quoted := make([]string, len(args))
-	for i, arg := range args {
-		quoted[i] = ShellQuote(arg)
-	}
-	return strings.Join(quoted, " ")
-}
+func ShellJoin(args []string) string { return strings.Join(lists.Map(args, ShellQuote), " ") }

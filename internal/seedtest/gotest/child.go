@@ -81,8 +81,8 @@ func (c *Child[Task, Record]) Run(ctx context.Context, command *exec.Cmd, task T
 	command.Stdout = &output
 	command.Stderr = &output
 	command.Dir = startDir
-	command.Env = append(command.Env, c.variable+"="+file.Name(), "GORACE=atexit_sleep_ms=0 "+os.Getenv("GORACE"))
-	command.Env = append(command.Env, gogcEnv())
+	command.Env = append(command.Env,
+		c.variable+"="+file.Name(), "GORACE=atexit_sleep_ms=0 "+os.Getenv("GORACE"), gogcEnv())
 	command.WaitDelay = time.Second // a process that the test has started may keep the output open
 	defer shareInputs(command)()
 	if err := command.Start(); err != nil {
