@@ -3,6 +3,7 @@ package kv
 import (
 	"strings"
 
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/internal/say"
 )
 
@@ -70,10 +71,7 @@ func (r LeaseTimeToLiveResponse) String() string {
 
 	text := say.Sprintf("lease %v granted with TTL(%ds), remaining(%ds)", r.ID, r.Granted, r.TTL)
 	if len(r.Keys) > 0 {
-		keys := make([]string, len(r.Keys))
-		for i, key := range r.Keys {
-			keys[i] = quoteIfNeeded(key)
-		}
+		keys := lists.Map(r.Keys, quoteIfNeeded)
 		text += ", attached keys([" + strings.Join(keys, " ") + "])"
 	}
 	return text

@@ -3,6 +3,8 @@ package raft
 import (
 	"strconv"
 	"strings"
+
+	"github.com/castaway-kv/castaway/internal/lists"
 )
 
 // MessageKind is the kind of a message between members.
@@ -86,10 +88,4 @@ func KindOf(m Message) MessageKind {
 func Name(id ID) string { return "S" + strconv.FormatUint(uint64(id), 10) }
 
 // Names returns the display names of members, separated by spaces.
-func Names(list []ID) string {
-	var words []string
-	for _, id := range list {
-		words = append(words, Name(id))
-	}
-	return strings.Join(words, " ")
-}
+func Names(list []ID) string { return strings.Join(lists.Map(list, Name), " ") }

@@ -282,9 +282,8 @@ func (r *Replica) MachineAfter(entries []raft.Entry) *machine.Machine {
 		if e.Kind != raft.Normal {
 			continue
 		}
-		in, err := DecodeEntry(e.Data)
-		if err == nil && m.Authorize(in.Caller, in.Request) == nil {
-			_, _ = m.Apply(0, in.Request) // a failed request is an ordinary part of the log
+		if in, err := DecodeEntry(e.Data); err == nil {
+			_, _ = Execute(m, 0, in.Caller, in.Request, nil) // a failed request is an ordinary part of the log
 		}
 	}
 	return m

@@ -5,6 +5,7 @@ import (
 	"sort"
 	"strings"
 
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/kv"
 )
 
@@ -94,9 +95,9 @@ func (s *State) read(r kv.AuthRequest) (response kv.AuthResponse, err error) {
 		response.Enabled = s.enabled
 		response.AuthRevision = s.Revision()
 	case r.Action == kv.UserList:
-		response.Names = names(s.users)
+		response.Names = lists.Map(s.users, (*User).name)
 	case r.Action == kv.RoleList:
-		response.Names = names(s.roles)
+		response.Names = lists.Map(s.roles, (*Role).name)
 	case r.Action == kv.UserGet && user == nil:
 		err = ErrUserNotFound
 	case r.Action == kv.UserGet:
@@ -350,11 +351,4 @@ func with[T named](list []T, x T) []T {
 func without[T named](list []T, name string) []T {
 	i, _ := search(list, name)
 	return slices.Concat(list[:i], list[i+1:])
-}
-
-func names[T named](list []T) (result []string) {
-	for _, x := range list {
-		result = append(result, x.name())
-	}
-	return result
 }
