@@ -80,7 +80,7 @@ func (g *grader) evaluate(ctx context.Context, s submission, dir string) (outcom
 }
 
 // runTest runs program, a submission's test binary, with temporary files in dir, and returns the graded outcome.
-func (g *grader) runTest(ctx context.Context, program, dir string) (outcome, error) {
+func (g *grader) runTest(ctx context.Context, program, dir string) (o outcome, err error) {
 	temp := filepath.Join(dir, "temp")
 	if err := os.Mkdir(temp, 0o700); err != nil {
 		return outcome{}, err
@@ -98,6 +98,14 @@ func (g *grader) runTest(ctx context.Context, program, dir string) (outcome, err
 	if cmd.Process == nil {
 		return outcome{}, failed
 	}
+
+	// The submission can write anything to its result, such as a failure without a finding. That must not end the
+	// grading of the others.
+	defer func() {
+		if cause := recover(); cause != nil {
+			o, err = untestable(fmt.Sprint("The test's result is invalid: ", cause)), nil
+		}
+	}()
 
 	lines, _ := g.sandbox.readFile(dir, result) // without the file, there are no runs
 	r, err := parseResult(lines)

@@ -39,3 +39,18 @@ sleep 600
 		t.Errorf("got %q and the error %v, want %q", got, err, want)
 	}
 }
+
+func TestInvalidResult(t *testing.T) {
+	for _, result := range []string{
+		`{"Failure":{}}`, `{"Runs":1,"Warnings":[{}]}`, `{"Failure":{"Finding":{"Events":[null]}}}`,
+	} {
+		dir := t.TempDir()
+		script := "#!/bin/sh\necho '" + result + "' > ../result.json\n"
+		if err := os.WriteFile(dir+"/program", []byte(script), 0o700); err != nil {
+			t.Fatal(err)
+		}
+		if o, err := new(grader).runTest(t.Context(), dir+"/program", dir); err != nil || o.Result != resultUntestable {
+			t.Errorf("%s: got %q and the error %v", result, o.formatResult(), err)
+		}
+	}
+}
