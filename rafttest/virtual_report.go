@@ -78,10 +78,7 @@ func (s *testSearch) reportFailure(r *testResult, passed int) {
 
 // formatCommand returns the command that runs the test with one seed.
 func (s *testSearch) formatCommand(seed uint64) string {
-	flags := []string{gotest.SeedFlag(seed)}
-	for _, f := range s.selectionFlags() {
-		flags = append(flags, "'"+f+"'")
-	}
+	flags := append([]string{gotest.SeedFlag(seed)}, s.selectionFlags()...)
 	if hasRaceDetector() {
 		flags = append(flags, "-race")
 	}

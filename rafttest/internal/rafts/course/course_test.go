@@ -201,8 +201,8 @@ func TestRareFailureRepeats(t *testing.T) {
 		return
 	}
 
-	output := runProgram(t, "rare", "-castaway.seeds=200")
-	report := regexp.MustCompile(`(?s)(order \[.*?]).*To reproduce.*(-castaway.seed=[1-9]\d*)`)
+	output := runProgram(t, "rare", "-castaway.seeds=200", "-test.short")
+	report := regexp.MustCompile(`(?s)(order \[.*?]).*To reproduce.*(-castaway.seed=[1-9]\d*) -test.short `)
 	found := report.FindStringSubmatch(output)
 	if found == nil {
 		t.Fatal(output)
