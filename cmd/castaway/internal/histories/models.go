@@ -154,7 +154,8 @@ func (c *fileChecker) checkModel(f *findings) error {
 	f.doubt = p.Unconstrained()
 
 	// The strict reading only adds conditions, so a violation doesn't depend on it.
-	if meaning != "" && c.flags.results == "" && f.verdict.Result == linearize.Linearizable {
+	wouldPass := f.verdict.Result == linearize.Linearizable && f.doubt == ""
+	if wouldPass && meaning != "" && c.flags.results == "" {
 		if p, err = strictModel.Prepare(strict, modelOptions); err != nil {
 			return err
 		}
