@@ -182,6 +182,9 @@ func (b bank) adapter(_ []history.Entry, initial Initial) *adapter[bankState, ba
 		},
 	}
 	a.model.Step = b.step
+	if !b.mayOverdraw {
+		a.assumptions.Add("overdraft", 0, "no balance may be negative, so a transfer needs enough money")
+	}
 
 	var overflow overflowDetector
 	accounts := -1 // the number in the previous read
