@@ -88,7 +88,7 @@ type WatchCreate struct {
 	// Client is the owner of the stream, or 0 if the driver does not tell its clients apart.
 	Client watch.ClientID
 	Create watch.CreateRequest
-	// Caller needs the permission to read the watched keys. As in etcd, the watcher outlives that permission.
+	// Caller needs the permission to read the watched keys. The watcher is canceled if that is revoked.
 	Caller auth.Caller
 	// RequireLeader rejects the watcher if the member has no leader, and cancels the stream after three election
 	// timeouts without one. Otherwise the stream is silent while the member is partitioned.

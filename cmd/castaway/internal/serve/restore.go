@@ -57,7 +57,7 @@ keeps the revision and the history.
 The directory must be new or empty. Run the command as the user that runs the
 server. It is atomic, so if it fails or is interrupted, run it again.
 
-Guide: docs/serve/migrate.md`,
+Guide: docs/serve/serve.md`,
 		Example: `  etcdctl snapshot save backup.db
   castaway restore backup.db --data-dir data --safe-restart
 
