@@ -37,6 +37,8 @@ type bank struct {
 	// initial has the initial balances, as far as the user has given them.
 	initial     Initial
 	mayOverdraw bool
+	// accounts lists the accounts that were given a balance or occur in a completed operation.
+	accounts []string
 }
 
 // knowsAnyBalance reports whether any initial balance was given.
@@ -98,21 +100,12 @@ func (b bank) allowsFirstRead(s bankState, balances sortedMap) bool {
 		return isListed || s.balances.number(account) <= 0 || s.mayStartOverdrawn
 	}
 
-	if slices.ContainsFunc(balances, func(account mapEntry) bool { return !fits(account.key) }) {
-		return false
-	}
 	for account := range s.balances.all() {
 		if !fits(account.key) {
 			return false
 		}
 	}
-	//castaway:unordered the loop only tests whether all accounts fit
-	for account := range b.initial.keys {
-		if !fits(account) {
-			return false
-		}
-	}
-	return true
+	return !slices.ContainsFunc(b.accounts, func(account string) bool { return !fits(account) })
 }
 
 // bankModel models a set of accounts. Its Step depends on their initial balances.
@@ -167,8 +160,19 @@ func (m stateMap) sameBalances(shown sortedMap) bool {
 
 // adapter returns a model of bank transfers, and a parser for its operations in history files. The first read reveals
 // the initial balances that weren't given.
-func (b bank) adapter(_ []history.Entry, initial Initial) *adapter[bankState, bankInput, sortedMap] {
+func (b bank) adapter(entries []history.Entry, initial Initial) *adapter[bankState, bankInput, sortedMap] {
 	b.initial = initial
+	b.accounts = slices.Sorted(maps.Keys(initial.keys))
+	isListed := map[string]bool{}
+	for i := range entries {
+		for _, account := range accountsOf(&entries[i]) {
+			if entries[i].Outcome == linearize.Completed && !isListed[account] {
+				isListed[account] = true
+				b.accounts = append(b.accounts, account)
+			}
+		}
+	}
+
 	a := &adapter[bankState, bankInput, sortedMap]{
 		model: bankModel, explainPass: b.explainPass, explainUnconstrained: b.explainUnconstrained,
 		projections: func([]bankEvent) []projection[bankEvent] {

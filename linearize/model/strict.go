@@ -18,8 +18,8 @@ var neverRan = regexp.MustCompile(`(?i)connect|timed?.?out|unavailable|leader`)
 
 // ReadStrictly interprets the responses that might say more than whether an operation took effect: a boolean from a
 // set's add or remove, a dequeue or pop that failed, and a transfer that a bank has accepted. It returns a model and a
-// copy of entries in which they do, and a clause that states what they then mean. If there are no such responses, it
-// returns n, entries, and "".
+// copy of entries in which they do, and a clause that states what they then mean. For a bank, only the model
+// differs. For other models, it returns n, entries, and "" if there are no such responses.
 func (n Named) ReadStrictly(entries []history.Entry) (_ Named, strict []history.Entry, meaning string) {
 	if n.Name == "bank" {
 		n.prepare = prepareWith(bank{}.adapter)
