@@ -56,6 +56,26 @@ func leaksAfterTimeout(t *testing.T, cluster *etcdtest.Cluster) {
 	cluster.WaitForFaults()
 }
 
+func putsUntilDone(t *testing.T, cluster *etcdtest.Cluster) {
+	client := cluster.Client()
+	retry(func() (*clientv3.PutResponse, error) { return client.Put(t.Context(), "k", "v") })
+}
+
+func putsAndWaits(t *testing.T, cluster *etcdtest.Cluster) {
+	client := cluster.Client()
+	for range 20 {
+		retry(func() (*clientv3.PutResponse, error) { return client.Put(t.Context(), "k", "v") })
+		time.Sleep(time.Second)
+	}
+	cluster.WaitForFaults()
+}
+
+const noLongOutage = "nothing was tested: .*no long-outage fault occurred"
+
+func asksForLongOutage(further ...etcdtest.Option) []etcdtest.Option {
+	return append(further, etcdtest.With(faults.LongOutage), only(faults.LongOutage, faults.LostResponse))
+}
+
 // appendsInSTM appends twice if the response to its commit is lost.
 func appendsInSTM(t *testing.T, cluster *etcdtest.Cluster) {
 	client := cluster.Client()
@@ -218,13 +238,22 @@ func init() {
 		},
 		"long-lease-without-faults":     {test: takesLongLease},
 		"long-lease-without-aimed-runs": {test: takesLongLease, options: options{etcdtest.AimedRuns(0)}},
+		"long-outage":                   {test: putsAndWaits, options: asksForLongOutage()},
+		// Only one of these two has the long outage.
+		"long-outage-in-shard-0": {
+			test: putsAndWaits, options: asksForLongOutage(etcdtest.Seeds(8)), flags: []string{"-castaway.shard=0/2"},
+		},
+		"long-outage-in-shard-1": {
+			test: putsAndWaits, options: asksForLongOutage(etcdtest.Seeds(8)), flags: []string{"-castaway.shard=1/2"},
+		},
 		"long-outage-without-waiting": {
-			options: options{etcdtest.With(faults.LongOutage), only(faults.LongOutage, faults.LostResponse)}, fails: true,
-			want: []string{`no aimed run tested long-outage.*WaitForFaults`},
-			test: func(t *testing.T, cluster *etcdtest.Cluster) {
-				client := cluster.Client()
-				retry(func() (*clientv3.PutResponse, error) { return client.Put(t.Context(), "k", "v") })
-			},
+			test: putsUntilDone, options: asksForLongOutage(), fails: true, want: []string{noLongOutage},
+		},
+		"long-outage-without-aimed-runs": {
+			test: putsAndWaits, options: asksForLongOutage(etcdtest.AimedRuns(0)), fails: true, want: []string{noLongOutage},
+		},
+		"long-outage-beyond-the-limit": {
+			test: putsAndWaits, options: asksForLongOutage(etcdtest.AimedRuns(1)), fails: true, want: []string{noLongOutage},
 		},
 		"ends-before-the-lease": {
 			options: options{only(faults.LeaseOutage, faults.LostResponse)}, fails: true,

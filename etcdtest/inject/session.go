@@ -26,8 +26,6 @@ type Config struct {
 	Length time.Duration
 	// Kinds are the kinds of faults that may be chosen.
 	Kinds faults.Set
-	// HasAimedRuns is set if the test also has aimed runs, which are the only ones with long outages.
-	HasAimedRuns bool
 	// Only selects some of the faults. The others still take their time.
 	Only seedtest.Selection
 
@@ -221,14 +219,13 @@ func (s *Session) Result() Result {
 // crossCheckInterval is the distance between the seeds whose histories porcupine checks too.
 const crossCheckInterval = 20
 
-// noteRequestedKinds treats the kinds that a test has turned on like the faults that it has chosen: some seed must have
+// noteRequestedKinds treats the kinds that a test has turned on like the faults that it has chosen: some run must have
 // each of them.
 func (s *Session) noteRequestedKinds(r *Result) {
 	for _, kind := range s.config.Kinds.With {
-		isLeftToAim := kind == faults.LongOutage && s.config.HasAimedRuns
 		if slices.ContainsFunc(r.Faults, func(f seedtest.Fault) bool { return f.Kind == string(kind) }) {
 			r.Happened = append(r.Happened, string(kind))
-		} else if s.config.Kinds.Has(kind) && s.config.Only == nil && !isLeftToAim {
+		} else if s.config.Kinds.Has(kind) && s.config.Only == nil {
 			r.Miss(string(kind), fmt.Sprintf("no %s fault occurred", kind))
 		}
 	}

@@ -207,10 +207,11 @@ func (s *Search) Passed() int { return s.passed }
 // IsComplete reports whether all plans have run.
 func (s *Search) IsComplete() bool { return len(s.queue) == 0 }
 
-// LacksLongOutage reports whether the test asks for a long outage, but doesn't wait for it.
-func (s *Search) LacksLongOutage() bool {
-	kinds := s.config.Kinds
-	return s.waited == 0 && slices.Contains(kinds.With, faults.LongOutage) && kinds.Has(faults.LongOutage)
+// CoversKind reports whether a kind of fault has been tested at some site, or is left to another shard.
+func (s *Search) CoversKind(kind faults.Kind) bool {
+	return slices.ContainsFunc(s.rows, func(r *row) bool {
+		return isCovered(r.cells[kind]) || r.cells[kind] == inOtherShard
+	})
 }
 
 // HasWaitedLonger reports whether WaitForFaults has taken longer in a run than without faults. t may be nil.

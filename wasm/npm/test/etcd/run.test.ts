@@ -269,6 +269,19 @@ test("a kind that is off by default happens on request", async () => {
   await expect(run(keepsData, { with: ["wipe"] })).rejects.toThrow("wipe: crash S1 S2 S3");
 });
 
+test("a kind that is asked for but never happens fails the test", async () => {
+  const putsAndWaits = async (cluster: Cluster) => {
+    await new Etcd3(cluster.options())
+      .put("k")
+      .value("v")
+      .catch(() => {});
+    await cluster.waitForFaults();
+  };
+  await expect(run(putsAndWaits, { seeds: 2, with: ["long-outage"] })).rejects.toThrow(
+    "no long-outage fault occurred",
+  );
+});
+
 test("a failure without faults is repeated too", async () => {
   let runs = 0;
   expect((await failure(() => expect(++runs).not.toBe(1))).message).toContain("is not deterministic");
