@@ -37,8 +37,8 @@ type bank struct {
 	// initial has the initial balances, as far as the user has given them.
 	initial     Initial
 	mayOverdraw bool
-	// accounts lists the accounts that were given a balance or occur in a completed operation.
-	accounts []string
+	// accounts is the set of the accounts that were given a balance or occur in a completed operation.
+	accounts map[string]bool
 }
 
 // knowsAnyBalance reports whether any initial balance was given.
@@ -78,10 +78,10 @@ func (b bank) step(s bankState, in bankInput, out *sortedMap) (bankState, bool) 
 		return s, b.mayOverdraw || min(b.balance(s, in.from), b.balance(s, in.to)) >= 0
 	case out == nil:
 		return s, true
-	case !b.mayOverdraw && slices.ContainsFunc(*out, func(account mapEntry) bool { return account.value.(int64) < 0 }):
-		return s, false
 	case s.known:
 		return s, s.balances.sameBalances(*out)
+	case !b.mayOverdraw && slices.ContainsFunc(*out, func(account mapEntry) bool { return account.value.(int64) < 0 }):
+		return s, false
 	}
 	return bankState{known: true, balances: newStateMap(*out)}, in.isTotal || b.allowsFirstRead(s, *out)
 }
@@ -105,7 +105,13 @@ func (b bank) allowsFirstRead(s bankState, balances sortedMap) bool {
 			return false
 		}
 	}
-	return !slices.ContainsFunc(b.accounts, func(account string) bool { return !fits(account) })
+	//castaway:unordered the loop only tests whether all accounts fit
+	for account := range b.accounts {
+		if !fits(account) {
+			return false
+		}
+	}
+	return true
 }
 
 // bankModel models a set of accounts. Its Step depends on their initial balances.
@@ -147,9 +153,20 @@ func (m stateMap) transfer(from, to string, amount int64) stateMap {
 
 // sameBalances reports whether m has the balances that a read has shown. A missing account counts as 0.
 func (m stateMap) sameBalances(shown sortedMap) bool {
-	if slices.ContainsFunc(shown, func(account mapEntry) bool { return account.value != m.number(account.key) }) {
-		return false
+	omitted := m.length
+	for _, account := range shown {
+		balance, ok := m.get(account.key)
+		if ok {
+			omitted--
+		}
+		if n, _ := balance.(int64); n != account.value {
+			return false
+		}
 	}
+	if omitted == 0 { // the usual case, which saves a second search for each account
+		return true
+	}
+
 	for account := range m.all() {
 		if account.value != int64(0) && shown.get(account.key) == nil {
 			return false
@@ -160,17 +177,11 @@ func (m stateMap) sameBalances(shown sortedMap) bool {
 
 // adapter returns a model of bank transfers, and a parser for its operations in history files. The first read reveals
 // the initial balances that weren't given.
-func (b bank) adapter(entries []history.Entry, initial Initial) *adapter[bankState, bankInput, sortedMap] {
+func (b bank) adapter(_ []history.Entry, initial Initial) *adapter[bankState, bankInput, sortedMap] {
 	b.initial = initial
-	b.accounts = slices.Sorted(maps.Keys(initial.keys))
-	isListed := map[string]bool{}
-	for i := range entries {
-		for _, account := range accountsOf(&entries[i]) {
-			if entries[i].Outcome == linearize.Completed && !isListed[account] {
-				isListed[account] = true
-				b.accounts = append(b.accounts, account)
-			}
-		}
+	b.accounts = map[string]bool{} // parse adds those of the history
+	for _, account := range slices.Sorted(maps.Keys(initial.keys)) {
+		b.accounts[account] = true
 	}
 
 	a := &adapter[bankState, bankInput, sortedMap]{
@@ -197,7 +208,12 @@ func (b bank) adapter(entries []history.Entry, initial Initial) *adapter[bankSta
 		overflow.observe(e, in.amount, 0, &a.assumptions)
 		for _, account := range out {
 			overflow.observe(e, 0, account.value.(int64), &a.assumptions)
+			b.accounts[account.key] = true
 		}
+		if in.transfer && e.Outcome == linearize.Completed {
+			b.accounts[in.from], b.accounts[in.to] = true, true
+		}
+
 		if transfer, ok := e.Value.(map[string]any); ok && in.transfer {
 			noteUnusedFields(transfer, "a transfer", e.Line, &a.assumptions, "from", "to", "amount")
 		} else if e.Outcome == linearize.Completed {
