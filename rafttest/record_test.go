@@ -65,7 +65,7 @@ func TestFindingsQuoteTheRun(t *testing.T) {
 					e.Entry = nil
 				}
 				if recorded := run.Events[e.Number-1]; !reflect.DeepEqual(e, recorded) {
-					t.Errorf("%s: %v is quoted as %v", mistake, recorded, &e)
+					t.Errorf("%s: %v is quoted as %v", mistake, recorded, e)
 				}
 			}
 		}
