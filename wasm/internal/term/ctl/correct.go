@@ -19,6 +19,9 @@ const (
 	version2Note = "version 3 uses different commands and flags:"
 )
 
+// lsFlags matches the flags of ls that ask for what get --prefix does anyway.
+const lsFlags = `(?: --?(?:recursive|sort|r))*`
+
 // corrections lists the mistakes that come from tutorials, from kubectl and from version 2. The first match is used.
 var corrections = []correction{
 	{`(?:--output|--format|-o)[= ]?(simple|fields|table)`, "-w $1", formatsNote},
@@ -41,8 +44,8 @@ var corrections = []correction{
 	{`put (\S+) (-[^- ]\S*)(.*)`, "put $1$3 -- $2", "put -- before a value that begins with a dash"},
 	{`set|update`, "put", version2Note},
 	{`rm|delete`, "del", version2Note},
-	{`(?:ls|list)((?: --?(?:recursive|sort|r))*) ('[^']*'|[^-'\s]\S*)`, "get $2 --prefix --keys-only$1", version2Note},
-	{`ls|list`, `get "" --prefix --keys-only`, version2Note},
+	{`(?:ls|list)` + lsFlags + ` ('[^']*'|[^-'\s]\S*)` + lsFlags, "get $1 --prefix --keys-only", version2Note},
+	{`(?:ls|list)` + lsFlags, `get "" --prefix --keys-only`, version2Note},
 }
 
 // maxCorrections bounds the mistakes that are corrected in one command.

@@ -48,6 +48,7 @@ func TestSuggestionsRun(t *testing.T) {
 		{"etcdctl ls -w json", `unknown command "ls"`, "", `"count":2`},
 		{"etcdctl ls 'my dir'", `unknown command "ls"`, "get /a", "/a\n"},
 		{"etcdctl ls foo", `unknown command "ls"`, "get /a", "/a\n"},
+		{"etcdctl ls -r --sort", `unknown command "ls"`, "", "/a\n\n/b\n"},
 		{"etcdctl ls", `unknown command "ls"`, "", "/a\n\n/b\n"},
 		{"etcdctl rm /a", `unknown command "rm"`, "get / --prefix", "1\n/b\n3\n"},
 		{"etcdctl del /a –prefix", "castaway: –prefix has a long dash", "get /b", "1\n/b\n3\n"},
@@ -74,6 +75,10 @@ func TestSuggestionsRun(t *testing.T) {
 				if e.Note != nil && e.Note.Text != "" {
 					suggestion += e.Note.Suggestion
 				}
+			}
+
+			if strings.Count(suggestion, "--prefix") > 1 {
+				t.Errorf("the suggestion %q repeats a flag", suggestion)
 			}
 
 			got := ctltest.Output(run(suggestion)) + ctltest.Output(run(c.then))
