@@ -70,7 +70,7 @@ func putsAndWaits(t *testing.T, cluster *etcdtest.Cluster) {
 	cluster.WaitForFaults()
 }
 
-const noLongOutage = "nothing was tested: .*no long-outage fault occurred"
+const noLongOutage = "nothing was tested: no long-outage fault occurred: .*WaitForFaults"
 
 func asksForLongOutage(further ...etcdtest.Option) []etcdtest.Option {
 	return append(further, etcdtest.With(faults.LongOutage), only(faults.LongOutage, faults.LostResponse))
@@ -245,6 +245,41 @@ func init() {
 		},
 		"long-outage-in-shard-1": {
 			test: putsAndWaits, options: asksForLongOutage(etcdtest.Seeds(8)), flags: []string{"-castaway.shard=1/2"},
+		},
+		"long-outage-and-one-seed": {
+			test: putsAndWaits, options: asksForLongOutage(), flags: []string{"-castaway.seed=0"},
+		},
+		"long-outage-in-process": {
+			test: putsAndWaits, options: asksForLongOutage(), flags: []string{"-castaway.isolate=false"},
+		},
+		"long-outage-and-fewer-runs": {
+			test: putsAndWaits, options: asksForLongOutage(), flags: []string{"-castaway.aimed=1"},
+		},
+		"long-outage-in-shard-without-waiting": {
+			options: asksForLongOutage(), flags: []string{"-castaway.shard=0/2"}, fails: true, want: []string{noLongOutage},
+			test: func(t *testing.T, cluster *etcdtest.Cluster) { // each shard gets some of these sites
+				client := cluster.Client()
+				for _, key := range strings.Fields("a b c d e f g h") {
+					retry(func() (*clientv3.PutResponse, error) { return client.Put(t.Context(), key, "v") })
+					retry(func() (*clientv3.GetResponse, error) { return client.Get(t.Context(), key) })
+					retry(func() (*clientv3.DeleteResponse, error) { return client.Delete(t.Context(), key) })
+					retry(func() (*clientv3.TxnResponse, error) { return client.Txn(t.Context()).Commit() })
+					time.Sleep(2 * time.Second)
+				}
+			},
+		},
+		"long-outage-and-accepted-seeds": {
+			options: asksForLongOutage(etcdtest.Accept("see #1", "put failed")), fails: true, want: []string{noLongOutage},
+			test: func(t *testing.T, cluster *etcdtest.Cluster) {
+				client := cluster.Client()
+				_, _ = client.Put(t.Context(), "first", "v") // an aimed run at this site passes
+				for range 600 {
+					if _, err := client.Put(t.Context(), "k", "v"); err != nil {
+						t.Fatal("put failed")
+					}
+					time.Sleep(time.Second / 10)
+				}
+			},
 		},
 		"long-outage-without-waiting": {
 			test: putsUntilDone, options: asksForLongOutage(), fails: true, want: []string{noLongOutage},

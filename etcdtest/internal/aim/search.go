@@ -207,11 +207,12 @@ func (s *Search) Passed() int { return s.passed }
 // IsComplete reports whether all plans have run.
 func (s *Search) IsComplete() bool { return len(s.queue) == 0 }
 
-// CoversKind reports whether a kind of fault has been tested at some site, or is left to another shard.
+// CoversKind reports whether a kind of fault has been tested at some site. A cell of another shard is assumed to be
+// tested there, unless this shard has met an obstacle that all shards share.
 func (s *Search) CoversKind(kind faults.Kind) bool {
-	return slices.ContainsFunc(s.rows, func(r *row) bool {
-		return isCovered(r.cells[kind]) || r.cells[kind] == inOtherShard
-	})
+	states := lists.Map(s.rows, func(r *row) string { return r.cells[kind] })
+	isHindered := slices.Contains(states, doesNotWait) || slices.Contains(states, overBudget)
+	return slices.ContainsFunc(states, isCovered) || (slices.Contains(states, inOtherShard) && !isHindered)
 }
 
 // HasWaitedLonger reports whether WaitForFaults has taken longer in a run than without faults. t may be nil.
