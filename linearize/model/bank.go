@@ -14,8 +14,6 @@ import (
 // effect of the transfers on each account.
 type bankState struct {
 	known bool
-	// mayStartOverdrawn is set if nothing at all is known about the initial balances.
-	mayStartOverdrawn bool
 	// balances holds the balances or, until they are known, the net effect of the transfers so far.
 	balances stateMap
 	// minimums holds, until the balances are known, how much each account must have now if none was ever overdrawn. It
@@ -89,15 +87,11 @@ func (b bank) step(s bankState, in bankInput, out *sortedMap) (bankState, bool) 
 // allowsFirstRead reports whether the first read can show balances in state s. An account that it omits is empty.
 func (b bank) allowsFirstRead(s bankState, balances sortedMap) bool {
 	fits := func(account string) bool {
-		balance, isListed := balances.get(account).(int64)
+		balance, _ := balances.get(account).(int64)
 		if b.isKnown(account) {
 			return balance == b.balance(s, account)
 		}
-		if !b.mayOverdraw {
-			return balance >= s.minimums.number(account)
-		}
-		// Any balance is possible, but an omitted account that has gained money would have begun overdrawn.
-		return isListed || s.balances.number(account) <= 0 || s.mayStartOverdrawn
+		return b.mayOverdraw || balance >= s.minimums.number(account)
 	}
 
 	for account := range s.balances.all() {
@@ -193,7 +187,7 @@ func (b bank) adapter(_ []history.Entry, initial Initial) *adapter[bankState, ba
 			if _, isNumber := s.value.(int64); s.given && !s.observed && !isNumber {
 				return bankState{}, errors.New("a balance must be a whole number, as in --initial a=100")
 			}
-			return bankState{mayStartOverdrawn: s.observed}, nil
+			return bankState{}, nil
 		},
 	}
 	a.model.Step = b.step

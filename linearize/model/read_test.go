@@ -213,7 +213,7 @@ func TestVerdictsAndHints(t *testing.T) {
 		{"which keeps the order", "queue", "", "enqueue 1 => ok\n enqueue 2 => ok\n 1| drain => info\n dequeue => ok 2\n dequeue => ok 1", linearize.Violation, ""},
 		{"the same initial balance", "bank", "5", "transfer {:from a :to b :amount 1} => ok\n read => ok {:a 4 :b 6}", linearize.Linearizable, ""},
 		{"an account that is emptied", "bank", "", "transfer {:from a :to b :amount 1} => ok\n read => ok {:b 4}", linearize.Linearizable, ""},
-		{"an account that is missing", "bank", "", "transfer {:from a :to b :amount 1} => ok\n read => ok {:a 4}", linearize.Violation, "it would be linearizable with other initial data: --initial observed"},
+		{"an account that is missing", "bank", "a=5", "transfer {:from a :to b :amount 1} => ok\n read => ok {:a 4}", linearize.Violation, "it would be linearizable with other initial data: --initial observed"},
 		{
 			"a timed-out dequeue that explains the next", "queue", "", "1| enqueue 1 => info\n enqueue 2 => ok\n enqueue 3 => ok\n 2| dequeue => info\n dequeue => ok 3",
 			linearize.Linearizable, "",
