@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/internal/syntax"
 	"github.com/castaway-kv/castaway/wasm/internal/term/shell"
 )
@@ -19,13 +20,11 @@ const (
 	version2Note = "version 3 uses different commands and flags:"
 )
 
-// lsFlags matches the flags of ls that ask for what get --prefix does anyway.
-const lsFlags = `(?: --?(?:recursive|sort|r))*`
-
 // corrections lists the mistakes that come from tutorials, from kubectl and from version 2. The first match is used.
 var corrections = []correction{
 	{`(?:--output|--format|-o)[= ]?(simple|fields|table)`, "-w $1", formatsNote},
 	{`--json|(?:--output|--format|-o|--write-out|-w)[= ]?[\w-]+`, "-w json", formatsNote},
+	{`(--prefix.*) (?:--?recursive|--recurse|-[rR])(?:=true)?`, "$1", "--prefix already does that"},
 	{`--?recursive|--recurse|-[rR]`, "--prefix", "version 3 uses --prefix instead"},
 	{`get (?:--all|-A)`, `get "" --prefix`, "for all keys, use an empty prefix"},
 	{`grant --ttl[= ](\d+)s?`, "grant $1", "the TTL is an argument"},
@@ -44,8 +43,7 @@ var corrections = []correction{
 	{`put (\S+) (-[^- ]\S*)(.*)`, "put $1$3 -- $2", "put -- before a value that begins with a dash"},
 	{`set|update`, "put", version2Note},
 	{`rm|delete`, "del", version2Note},
-	{`(?:ls|list)` + lsFlags + ` ('[^']*'|[^-'\s]\S*)` + lsFlags, "get $1 --prefix --keys-only", version2Note},
-	{`(?:ls|list)` + lsFlags, `get "" --prefix --keys-only`, version2Note},
+	{`ls|list`, "get --prefix --keys-only", version2Note},
 }
 
 // maxCorrections bounds the mistakes that are corrected in one command.
@@ -64,10 +62,17 @@ func (c *call) suggestCorrection(f *exitError) shell.Note {
 		command = corrected
 		note = cmp.Or(note, reason)
 
-		_, err := parseCommandLine(root, strings.Fields(strings.ReplaceAll(command, "'", ""))[1:])
-		if f, ok = errors.AsType[*exitError](err); !ok {
-			return c.offerLine(cmp.Or(note, "did you mean this?"), command)
+		words := lists.Map(strings.Fields(command)[1:], func(word string) string { return strings.Trim(word, "'") })
+		line, err := parseCommandLine(root, words)
+		if f, ok = errors.AsType[*exitError](err); ok {
+			continue
 		}
+
+		// Unlike ls, get lists all keys only if it's given an empty prefix.
+		if line.isSet("prefix") && line.command.name == "get" && len(line.args) == 0 {
+			command += ` ""`
+		}
+		return c.offerLine(cmp.Or(note, "did you mean this?"), command)
 	}
 	return shell.Note{}
 }
