@@ -275,11 +275,15 @@ func init() {
 				_, _ = client.Put(t.Context(), "first", "v") // an aimed run at this site passes
 				for range 600 {
 					if _, err := client.Put(t.Context(), "k", "v"); err != nil {
-						t.Fatal("put failed")
+						panic("put failed") // the child then reports less than after t.Fatal
 					}
 					time.Sleep(time.Second / 10)
 				}
 			},
+		},
+		"long-outage-and-more-runs": {
+			test: putsUntilDone, options: asksForLongOutage(), flags: []string{"-castaway.aimed=1000"},
+			fails: true, want: []string{noLongOutage},
 		},
 		"long-outage-without-waiting": {
 			test: putsUntilDone, options: asksForLongOutage(), fails: true, want: []string{noLongOutage},

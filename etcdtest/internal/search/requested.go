@@ -22,28 +22,36 @@ func (r *runner) addSeed(x *Run) {
 
 // isLeftToAim reports whether the aimed runs have tested a kind, or might have if flags hadn't cut them short.
 func (r *runner) isLeftToAim(kind faults.Kind) bool {
-	areSkipped := r.aimed == nil && r.settings.AimedRuns > 0
-	if areSkipped || testing.Short() || gotest.IsSet("castaway.aimed") {
-		return aim.Filters{{Kind: kind}}.CanBeAimed()
+	canBeAimed := aim.Filters{{Kind: kind}}.CanBeAimed()
+	switch a := r.aimed; {
+	case a == nil:
+		return canBeAimed && r.settings.AimedRuns > 0
+	case a.Search == nil:
+		return false
+	case !a.IsComplete() && (testing.Short() || gotest.IsSet("castaway.aimed")):
+		return canBeAimed
+	default:
+		return a.CoversKind(kind)
 	}
-	return r.aimed != nil && r.aimed.Search != nil && r.aimed.CoversKind(kind)
 }
 
-// missingKind returns a requested kind that some seed misses and none has had, or "". Unlike the suite's conclusion, it
-// also considers the seeds whose failures are accepted.
+// missingKind returns a requested kind that no run has had, or "". Unlike the suite's conclusion, this doesn't depend
+// on how the seeds have ended, so an accepted failure can't hide it.
 func (r *runner) missingKind() faults.Kind {
-	isMissed, hasOccurred := map[string]bool{}, map[string]bool{}
+	s := &r.settings
+	if _, isSingleSeed := gotest.SingleSeed(); isSingleSeed || s.Only != nil { // the faults may be a selection
+		return ""
+	}
+
+	hasOccurred := map[string]bool{}
 	for _, x := range r.randomRuns() {
-		for _, m := range x.Missed {
-			isMissed[m.Fault] = true
-		}
 		for _, f := range x.Faults {
 			hasOccurred[f.Kind] = true
 		}
 	}
 
-	for _, kind := range r.settings.Kinds.With {
-		if isMissed[string(kind)] && !hasOccurred[string(kind)] {
+	for _, kind := range s.Kinds.With {
+		if s.Kinds.Has(kind) && !hasOccurred[string(kind)] && !r.isLeftToAim(kind) {
 			return kind
 		}
 	}
