@@ -24,7 +24,7 @@ const (
 var corrections = []correction{
 	{`(?:--output|--format|-o)[= ]?(simple|fields|table)`, "-w $1", formatsNote},
 	{`--json|(?:--output|--format|-o|--write-out|-w)[= ]?[\w-]+`, "-w json", formatsNote},
-	{`(--prefix.*) (?:--?recursive|--recurse|-[rR])(?:=true)?`, "$1", "--prefix already does that"},
+	{`(get --prefix[^']*) (?:--?recursive|--recurse|-[rR])(?:=\w+)?`, "$1", "--prefix already does that"},
 	{`--?recursive|--recurse|-[rR]`, "--prefix", "version 3 uses --prefix instead"},
 	{`get (?:--all|-A)`, `get "" --prefix`, "for all keys, use an empty prefix"},
 	{`grant --ttl[= ](\d+)s?`, "grant $1", "the TTL is an argument"},
@@ -96,10 +96,11 @@ var decimalLeaseID = regexp.MustCompile(`\$\([^()]*lease grant[^()]*\.ID['"]?\)`
 const hexadecimalNote = "JSON has lease IDs in decimal, but commands need them in hexadecimal"
 
 // offerLine returns a note that suggests the user's command line, with command in place of this call. If the line
-// spells the call differently, for example with variables, it suggests only command.
+// spells the call differently, for example with variables, or has the same text twice, it suggests only command.
 func (c *call) offerLine(text, command string) shell.Note {
-	before, after, found := strings.Cut(c.Line(), syntax.ShellJoin(c.Args))
-	if !found {
+	call := syntax.ShellJoin(c.Args)
+	before, after, found := strings.Cut(c.Line(), call)
+	if !found || strings.Contains(after, call) {
 		return shell.Note{Text: text, Suggestion: command}
 	}
 

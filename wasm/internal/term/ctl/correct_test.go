@@ -54,6 +54,8 @@ func TestSuggestionsRun(t *testing.T) {
 		{"etcdctl ls -w json /b", `unknown command "ls"`, "", `"count":1`},
 		{"etcdctl ls ''", `unknown command "ls"`, "", "/a\n\n/b\n"},
 		{`etcdctl ls "it's"`, `unknown command "ls"`, "get /a", "/a\n"},
+		{"etcdctl ls --recursive=false /b", `unknown command "ls"`, "", "/b\n"},
+		{"etcdctl del /tools >/dev/null; etcdctl ls", `unknown command "ls"`, "", "/a\n\n/b\n"},
 		{"etcdctl ls", `unknown command "ls"`, "", "/a\n\n/b\n"},
 		{"etcdctl rm /a", `unknown command "rm"`, "get / --prefix", "1\n/b\n3\n"},
 		{"etcdctl del /a –prefix", "castaway: –prefix has a long dash", "get /b", "1\n/b\n3\n"},
