@@ -228,6 +228,8 @@ func (n *Node) runTimer() {
 			n.wakeAt = time.Time{}
 			c.Wake()
 		})
+		// With a backlog, the timer has fired again already, so this loop would keep its CPU from the requests.
+		runtime.Gosched()
 	}
 }
 
