@@ -281,6 +281,9 @@ func init() {
 				}
 			},
 		},
+		"long-outage-and-only-seeds": {
+			test: putsAndWaits, options: asksForLongOutage(), flags: []string{"-castaway.aimed=0"},
+		},
 		"long-outage-and-more-runs": {
 			test: putsUntilDone, options: asksForLongOutage(), flags: []string{"-castaway.aimed=1000"},
 			fails: true, want: []string{noLongOutage},

@@ -20,15 +20,16 @@ func (r *runner) addSeed(x *Run) {
 	r.suite.Add(x)
 }
 
-// isLeftToAim reports whether the aimed runs have tested a kind, or might have if flags hadn't cut them short.
+// isLeftToAim reports whether the aimed runs have tested a kind, or might have if flags hadn't limited them.
 func (r *runner) isLeftToAim(kind faults.Kind) bool {
 	canBeAimed := aim.Filters{{Kind: kind}}.CanBeAimed()
+	hasLimitFlag := gotest.IsSet("castaway.aimed")
 	switch a := r.aimed; {
-	case a == nil:
-		return canBeAimed && r.settings.AimedRuns > 0
+	case a == nil: // flags have skipped them, unless the test has none
+		return canBeAimed && (r.settings.AimedRuns > 0 || hasLimitFlag)
 	case a.Search == nil:
 		return false
-	case !a.IsComplete() && (testing.Short() || gotest.IsSet("castaway.aimed")):
+	case !a.IsComplete() && (testing.Short() || hasLimitFlag):
 		return canBeAimed
 	default:
 		return a.CoversKind(kind)
