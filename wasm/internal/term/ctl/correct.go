@@ -24,7 +24,7 @@ const (
 var corrections = []correction{
 	{`(?:--output|--format|-o)[= ]?(simple|fields|table)`, "-w $1", formatsNote},
 	{`--json|(?:--output|--format|-o|--write-out|-w)[= ]?[\w-]+`, "-w json", formatsNote},
-	{`(get --prefix[^']*) (?:--?recursive|--recurse|-[rR])(?:=\w+)?`, "$1", "--prefix already does that"},
+	{`(get(?: .*)? --prefix.*) (?:--?recursive|--recurse|-[rR])(?:=\w+)?`, "$1", "--prefix already does that"},
 	{`--?recursive|--recurse|-[rR]`, "--prefix", "version 3 uses --prefix instead"},
 	{`get (?:--all|-A)`, `get "" --prefix`, "for all keys, use an empty prefix"},
 	{`grant --ttl[= ](\d+)s?`, "grant $1", "the TTL is an argument"},
@@ -52,7 +52,13 @@ const maxCorrections = 8
 // suggestCorrection returns a note with a command that etcdctl accepts, in place of the one that has failed with f. If
 // it knows none, it returns no note.
 func (c *call) suggestCorrection(f *exitError) shell.Note {
-	command := "etcdctl " + syntax.ShellJoin(c.Args)
+	// The spaces within arguments are hidden, so that no pattern takes a part of a key for a word of the command.
+	const hiddenSpace = "\x00" // ShellQuote escapes a real one
+	command := "etcdctl"
+	for _, arg := range c.Args {
+		command += " " + strings.ReplaceAll(syntax.ShellQuote(arg), " ", hiddenSpace)
+	}
+
 	note := ""
 	for range maxCorrections {
 		corrected, reason, ok := f.correct(command)
@@ -72,7 +78,7 @@ func (c *call) suggestCorrection(f *exitError) shell.Note {
 		if line.isSet("prefix") && line.command.name == "get" && len(line.args) == 0 {
 			command += ` ""`
 		}
-		return c.offerLine(cmp.Or(note, "did you mean this?"), command)
+		return c.offerLine(cmp.Or(note, "did you mean this?"), strings.ReplaceAll(command, hiddenSpace, " "))
 	}
 	return shell.Note{}
 }
@@ -95,12 +101,15 @@ var decimalLeaseID = regexp.MustCompile(`\$\([^()]*lease grant[^()]*\.ID['"]?\)`
 
 const hexadecimalNote = "JSON has lease IDs in decimal, but commands need them in hexadecimal"
 
+// beforeArguments matches a line up to where the arguments of a call can begin.
+var beforeArguments = regexp.MustCompile(`(^|[;|&(\n]|etcdctl)\s*$`)
+
 // offerLine returns a note that suggests the user's command line, with command in place of this call. If the line
 // spells the call differently, for example with variables, or has the same text twice, it suggests only command.
 func (c *call) offerLine(text, command string) shell.Note {
 	call := syntax.ShellJoin(c.Args)
 	before, after, found := strings.Cut(c.Line(), call)
-	if !found || strings.Contains(after, call) {
+	if !found || !beforeArguments.MatchString(before) || strings.Contains(after, call) {
 		return shell.Note{Text: text, Suggestion: command}
 	}
 
