@@ -76,7 +76,7 @@ func (b bank) step(s bankState, in bankInput, out *sortedMap) (bankState, bool) 
 		return s, b.mayOverdraw || min(b.balance(s, in.from), b.balance(s, in.to)) >= 0
 	case out == nil:
 		return s, true
-	case s.known:
+	case s.known: // no need to look for an overdraft: the first read and each transfer since have been checked
 		return s, s.balances.sameBalances(*out)
 	case !b.mayOverdraw && slices.ContainsFunc(*out, func(account mapEntry) bool { return account.value.(int64) < 0 }):
 		return s, false

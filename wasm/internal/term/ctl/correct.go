@@ -107,9 +107,9 @@ var beforeArguments = regexp.MustCompile(`(^|[;|&(\n]|etcdctl)\s*$`)
 // offerLine returns a note that suggests the user's command line, with command in place of this call. If the line
 // spells the call differently, for example with variables, or has the same text twice, it suggests only command.
 func (c *call) offerLine(text, command string) shell.Note {
-	call := syntax.ShellJoin(c.Args)
-	before, after, found := strings.Cut(c.Line(), call)
-	if !found || !beforeArguments.MatchString(before) || strings.Contains(after, call) {
+	arguments := syntax.ShellJoin(c.Args)
+	before, after, found := strings.Cut(c.Line(), arguments)
+	if !found || !beforeArguments.MatchString(before) || strings.Contains(after, arguments) {
 		return shell.Note{Text: text, Suggestion: command}
 	}
 
