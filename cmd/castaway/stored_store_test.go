@@ -244,6 +244,10 @@ func TestStoredRetention(t *testing.T) {
 // Without ages.json, the history would count as new, and the first scheduled compaction would keep all of it.
 func TestStoredAges(t *testing.T) {
 	forEachStore(t, "stores/*", func(t *testing.T, sample string, want storeContents) {
+		if filepath.Base(sample) == "npm" {
+			t.Skip("this store has never compacted by age, so it has no ages.json")
+		}
+
 		n := openStore(t, copyOf(t, sample, "directory"), server.Compaction{Age: time.Hour})
 		_, err := n.Do(server.WithFullAccess(t.Context()), kv.PutRequest{Key: "k"})
 		check(t, err)

@@ -15,6 +15,8 @@ var releasedSamples = map[string]string{
 	"0.1": "9f0f0ab61bafc1f2b0447daea1e5c0b6043cd71457c304ed3694a813d87fe1f3",
 	"0.2": "7ae55997cb1fdf551a0a684b07c80cde1ed76985a0d01bbab55138f6b5d5a73e",
 	"0.3": "b9a77a86848928552cc9cc6455f92ef0cae4f7bf8b39bbba46c5d7056b767298",
+	"0.4": "d7b29a70631e61cfd1154f23962decde209d1c68efd48db8197b303f2c5ea121",
+	"0.5": "a2dabb98140c2ba39a48e0417cc2e7ceb16b7ef2fab7eb4751ee4a00851d2cf8",
 }
 
 func TestReleasedSamplesAreUnchanged(t *testing.T) {

@@ -276,6 +276,21 @@ test("0.4: an erased answer stays erased, and its earlier version opens", async 
   await expect(page.getByRole("textbox")).toHaveValue("true");
 });
 
+test("0.5: solved homework keeps its hand-in link after the student has played on", async ({ page }) => {
+  await loadStorage(page, "0.5");
+  await page.goto(links.raftHomework);
+  await expect(steps(page)).toHaveText([/^S2 is cut off/]);
+  await isSolvedHomework(page);
+});
+
+test("0.5: a tab that returns to the lab shows its run in the same view", async ({ page, p }) => {
+  await p.open();
+  await loadStorage(page, "0.5");
+  await page.goBack();
+  await expect(p.editor()).toBeVisible();
+  await expect(p.editor()).toHaveValue(/put mine 1/);
+});
+
 const inLab = (text) => has(".lab", text);
 
 /** What each link of 0.1 shows. */

@@ -46,6 +46,7 @@ async function readContents(db: Store) {
   const leases = [];
   for (const lease of await db.leases())
     leases.push({ id: lease.id, ttl: (await lease.timeToLive())?.grantedTtl });
+  leases.sort((a, b) => Number(BigInt(a.id) - BigInt(b.id))); // the store lists them by deadline
   return { revision, compacted, keys, changes, leases };
 }
 
