@@ -30,10 +30,10 @@ var ErrNotNew = core.ErrNotNew
 var ErrRevisionTooHigh = core.ErrRevisionTooHigh
 
 // ErrNotEmpty is returned by Restore if the target directory already contains files.
-var ErrNotEmpty = standalone.ErrNotEmpty
+var ErrNotEmpty = core.ErrNotEmpty
 
 // ErrLosesAuth is returned by RepairPlan.Apply instead of opening a protected store to everybody.
-var ErrLosesAuth = standalone.ErrLosesAuth
+var ErrLosesAuth = core.ErrLosesAuth
 
 // DamagedError reports that acknowledged data is missing from a data directory or that its files don't belong together.
 // The directory is left unmodified. The error has these fields:

@@ -4,6 +4,7 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/machine"
 	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/server/core"
 	"github.com/castaway-kv/castaway/server/standalone"
 )
 
@@ -33,7 +34,7 @@ func Verify(path string) (Report, error) {
 
 // SafeRestart is the bump with which [Restore] moves the store past every revision that its clients might have seen
 // since the backup, as a repair does. It also invalidates their tokens.
-const SafeRestart = standalone.SafeRestart
+const SafeRestart = core.SafeRestart
 
 // Restore creates a data directory at path containing state and its history setting, with new cluster and member IDs.
 // With a bump of 0, the store is an exact copy, which will reuse the revisions of any writes that followed the backup.
@@ -74,7 +75,7 @@ type RepairPlan struct {
 	// ErrLosesAuth unless you set DropAuth.
 	LosesAuth, DropAuth bool
 
-	inner *standalone.RepairPlan
+	inner *core.RepairPlan
 }
 
 // PlanRepair determines what can be salvaged from a data directory. It doesn't modify the directory, except to complete

@@ -2,6 +2,7 @@
 // takes inputs and returns effects. It has no locks or timers, and gets the time and random numbers from its [Config],
 // so the same inputs always have the same results. Its hosts only move things: package standalone with goroutines, and
 // the npm package's module with direct calls from JavaScript.
+// [Verify], [PlanRepair], and [Restore] work on the directory of a stopped node, through the same disk as its jobs.
 //
 // This package is not a supported API, and may change in any release.
 //

@@ -17,11 +17,14 @@ type (
 	Limits       = core.Limits
 	Identity     = core.Identity
 	DamagedError = core.DamagedError
+	Report       = core.Report
+	RepairPlan   = core.RepairPlan
 )
 
 var (
 	ErrStopped, ErrLocked, ErrNotNew      = core.ErrStopped, core.ErrLocked, core.ErrNotNew
 	ErrRevisionTooHigh, ErrUnknownVersion = core.ErrRevisionTooHigh, core.ErrUnknownVersion
+	ErrNotEmpty, ErrLosesAuth             = core.ErrNotEmpty, core.ErrLosesAuth
 )
 
 // The figures of the core's policies, on which these tests depend.
@@ -37,6 +40,8 @@ const (
 	maxAlarms           = 100
 	maxImportedRevision = core.MaxImportedRevision
 	shortHold           = 5 * time.Second
+	minLongRevision     = 1e14
+	SafeRestart         = core.SafeRestart
 )
 
 func historyBudget(required int64) int64 { return max(minHistoryBytes, 2*required) }

@@ -1,14 +1,10 @@
 package standalone
 
 import (
-	"io"
 	"runtime"
-	"sync"
 	"time"
 
-	"github.com/castaway-kv/castaway/replica"
 	"github.com/castaway-kv/castaway/server/core"
-	"github.com/castaway-kv/castaway/server/internal/files"
 )
 
 // slowJobTime is the duration from which a job of the log is logged, as in etcd.
@@ -93,27 +89,4 @@ func (s nativeStorage) Sync() error {
 		s.onSync(time.Since(began).Seconds())
 	}
 	return err
-}
-
-func (s nativeStorage) OpenSnapshot(name string) (files.File, error) {
-	return withChecksum(s.Storage.OpenSnapshot(name))
-}
-
-// withChecksum makes the file of a snapshot a core.Checksummer if there is a second CPU.
-func withChecksum(file files.File, err error) (files.File, error) {
-	if err != nil || runtime.GOMAXPROCS(0) == 1 {
-		return file, err
-	}
-	return checksummedFile{file}, nil
-}
-
-type checksummedFile struct{ files.File }
-
-// StartChecksum computes the checksum in the background. Closing the file stops that.
-func (f checksummedFile) StartChecksum(size uint64) func() (uint64, error) {
-	checksum := sync.OnceValues(func() (uint64, error) {
-		return replica.SnapshotChecksum(io.NewSectionReader(f, 0, int64(size)))
-	})
-	go checksum() //nolint:errcheck // the next call returns the same results
-	return checksum
 }

@@ -15,7 +15,6 @@ import (
 
 	"github.com/castaway-kv/castaway/internal/testutil/depth"
 	"github.com/castaway-kv/castaway/kv"
-	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/server/core"
 	"github.com/castaway-kv/castaway/server/internal/files"
 	"github.com/castaway-kv/castaway/server/internal/files/osdisk"
@@ -161,9 +160,7 @@ func TestInterruptedRestore(t *testing.T) {
 	n := open(t, Config{})
 	put(t, n, "a", "1")
 	r := replacement{want: allPairs(t, n), command: func(dir *files.Offline) error {
-		store := initialStore{identity: core.NewIdentity(rand.Uint64), state: stateOf(t, n), last: raft.Position{Term: 1, Index: 1}}
-		store.historySetting, store.state.HistorySetting = store.state.HistorySetting, ""
-		return store.restore(dir, SafeRestart)
+		return core.Restore(dir, stateOf(t, n), SafeRestart, rand.Uint64)
 	}}
 
 	r.setUp = func(string) {}
@@ -193,7 +190,7 @@ func TestUnfinishedRestoreIsNoticed(t *testing.T) {
 func TestInterruptedRepair(t *testing.T) {
 	useTmpfs(t)
 	r := replacement{command: func(dir *files.Offline) error {
-		plan, err := planRepair(dir)
+		plan, err := core.PlanRepair(dir, rand.Uint64)
 		if plan == nil {
 			return err
 		}

@@ -36,6 +36,9 @@ func At(path string, disk Disk) *Folder { return &Folder{disk: disk, path: path}
 // Path returns the path of the directory.
 func (f *Folder) Path() string { return f.path }
 
+// Disk returns the disk that holds the directory.
+func (f *Folder) Disk() Disk { return f.disk }
+
 // join returns the path of an entry in the directory or below it.
 func (f *Folder) join(names ...string) string { return filepath.Join(f.path, filepath.Join(names...)) }
 

@@ -122,20 +122,25 @@ func (w *syncingWriter) Write(b []byte) (int, error) {
 }
 
 // snapshotFile returns the path of the snapshot called name, or an error if name is not valid.
-func (d *Dir) snapshotFile(name string) (string, error) {
+func (f *Folder) snapshotFile(name string) (string, error) {
 	if !isSnapshotName(name) {
 		return "", say.Errorf("%q can't be the name of a snapshot", name)
 	}
-	return d.join(snapshotDir, name), nil
+	return f.join(snapshotDir, name), nil
 }
 
 // OpenSnapshot opens a snapshot for reading. If it does not exist, the error matches fs.ErrNotExist.
-func (d *Dir) OpenSnapshot(name string) (File, error) {
-	path, err := d.snapshotFile(name)
+func (f *Folder) OpenSnapshot(name string) (File, error) {
+	path, err := f.snapshotFile(name)
 	if err != nil {
 		return nil, say.Errorf("files: %w", err)
 	}
-	return d.disk.Open(path)
+	return f.disk.Open(path)
+}
+
+// ReadSnapshot returns the whole file of one of Log.Snapshots.
+func (f *Folder) ReadSnapshot(name string) ([]byte, error) {
+	return f.disk.ReadFile(f.join(snapshotDir, name), nil)
 }
 
 // RemoveSnapshots removes the snapshots whose names sort before newestName, except for keepNames. Later snapshots are

@@ -4,14 +4,17 @@ package osdisk
 import (
 	"bytes"
 	"errors"
+	"io"
 	"io/fs"
 	"os"
 	"runtime"
+	"sync"
 	"time"
 
 	"golang.org/x/sync/errgroup"
 
 	"github.com/castaway-kv/castaway/internal/lists"
+	"github.com/castaway-kv/castaway/replica"
 	"github.com/castaway-kv/castaway/server/internal/files"
 )
 
@@ -68,7 +71,22 @@ func (Disk) Open(path string) (files.File, error) {
 	if err != nil {
 		return nil, err
 	}
-	return f, nil
+	if runtime.GOMAXPROCS(0) == 1 {
+		return f, nil
+	}
+	return checksummedFile{f}, nil
+}
+
+// checksummedFile is a core.Checksummer, which lets a second CPU check a snapshot while the first one decodes it.
+type checksummedFile struct{ files.File }
+
+// StartChecksum computes the checksum in the background. Closing the file stops that.
+func (f checksummedFile) StartChecksum(size uint64) func() (uint64, error) {
+	checksum := sync.OnceValues(func() (uint64, error) {
+		return replica.SnapshotChecksum(io.NewSectionReader(f, 0, int64(size)))
+	})
+	go checksum() //nolint:errcheck // the next call returns the same results
+	return checksum
 }
 
 func (Disk) OpenWriter(path string, isNew bool) (files.Writer, error) {

@@ -1,22 +1,17 @@
-package standalone
+package core
 
 import (
 	"cmp"
 	"errors"
-	"fmt"
 	"io"
-	"math/rand/v2"
-	"os"
-	"time"
 
+	"github.com/castaway-kv/castaway/internal/say"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/machine"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/replica"
 	"github.com/castaway-kv/castaway/replica/wal"
-	"github.com/castaway-kv/castaway/server/core"
 	"github.com/castaway-kv/castaway/server/internal/files"
-	"github.com/castaway-kv/castaway/server/internal/files/osdisk"
 )
 
 // ErrNotEmpty is documented in package server.
@@ -25,25 +20,16 @@ var ErrNotEmpty = errors.New("the directory is not empty, and nothing was change
 // SafeRestart is documented in package server.
 const SafeRestart kv.Revision = -1
 
-// Restore implements server.Restore.
-func Restore(path string, state *machine.Machine, bump kv.Revision) error {
-	store := initialStore{identity: core.NewIdentity(rand.Uint64), state: state, last: raft.Position{Term: 1, Index: 1}}
-	if err := core.PrepareImport(state, max(0, bump)); err != nil {
+// Restore implements server.Restore. random is as in Config.
+func Restore(dir *files.Offline, state *machine.Machine, bump kv.Revision, random func() uint64) error {
+	s := initialStore{identity: NewIdentity(random), state: state, last: raft.Position{Term: 1, Index: 1}}
+	if err := PrepareImport(state, max(0, bump)); err != nil {
 		return err
 	}
 	// etcd's snapshots have no setting, and a program's default mustn't discard their history.
-	store.historySetting = cmp.Or(state.HistorySetting, core.Compaction{KeepAll: true}.Encode())
+	s.historySetting = cmp.Or(state.HistorySetting, Compaction{KeepAll: true}.Encode())
 	state.HistorySetting = "" // a directory keeps it in files.HistoryFile
 
-	dir, err := files.OpenOffline(path, osdisk.Disk{}, nil)
-	if err != nil {
-		return err
-	}
-	return cmp.Or(store.restore(dir, bump), dir.Close())
-}
-
-// restore puts s into an empty directory, after raising its revision as bump says.
-func (s *initialStore) restore(dir *files.Offline, bump kv.Revision) error {
 	if err := dir.FinishReplace(); err != nil {
 		return err
 	}
@@ -55,7 +41,7 @@ func (s *initialStore) restore(dir *files.Offline, bump kv.Revision) error {
 	// An earlier attempt may have been interrupted too late to matter. If so, it has chosen the revision.
 	var found Report
 	if !isEmpty {
-		found, _ = verify(dir) // a directory that isn't intact doesn't hold s
+		found, _ = Verify(dir) // a directory that isn't intact doesn't hold s
 	}
 	switch used := highestRevision(s.state); {
 	case bump > 0:
@@ -63,7 +49,7 @@ func (s *initialStore) restore(dir *files.Offline, bump kv.Revision) error {
 	case bump == SafeRestart && found.Revision > used:
 		err = s.state.SkipTo(found.Revision)
 	case bump == SafeRestart:
-		err = s.state.SkipTo(unusedRevision(used, time.Now()))
+		err = s.state.SkipTo(unusedRevision(used, dir.Disk().Now()))
 	}
 
 	switch {
@@ -71,15 +57,15 @@ func (s *initialStore) restore(dir *files.Offline, bump kv.Revision) error {
 		return err
 	case isEmpty:
 		return dir.Replace(s.write)
-	case found.Last == s.last && s.hasSnapshotIn(dir.Path()): // and no node has used it
+	case found.Last == s.last && s.hasSnapshotIn(dir): // and no node has used it
 		return nil
 	}
-	return fmt.Errorf("%s: %w", dir.Path(), ErrNotEmpty)
+	return say.Errorf("%s: %w", dir.Path(), ErrNotEmpty)
 }
 
 // initialStore is what a restore or a repair writes: a snapshot, and a new log that begins after it.
 type initialStore struct {
-	identity core.Identity
+	identity Identity
 	state    *machine.Machine
 	// historySetting is the content of files.HistoryFile, or "" in a repair, which leaves that file alone.
 	historySetting string
@@ -89,13 +75,13 @@ type initialStore struct {
 
 // encode writes the snapshot to w, and returns the first record of the log.
 func (s *initialStore) encode(w io.Writer) (raft.Base, error) {
-	backup := replica.Backup{Last: s.last, Members: core.Members()}
+	backup := replica.Backup{Last: s.last, Members: Members()}
 	return backup.Bootstrap(s.state, w)
 }
 
 // write durably fills an empty directory.
 func (s *initialStore) write(dir *files.Dir) error {
-	if err := core.WriteSmallFiles(dir, s.identity); err != nil {
+	if err := WriteSmallFiles(dir, s.identity); err != nil {
 		return err
 	}
 	if s.historySetting != "" {
@@ -107,7 +93,7 @@ func (s *initialStore) write(dir *files.Dir) error {
 	var base raft.Base
 	if err := dir.SaveSnapshot(func(w io.Writer) (name string, err error) {
 		base, err = s.encode(w)
-		return core.SnapshotName(&base.Snapshot), err
+		return SnapshotName(&base.Snapshot), err
 	}); err != nil {
 		return err
 	}
@@ -126,8 +112,8 @@ func (s *initialStore) write(dir *files.Dir) error {
 }
 
 // hasSnapshotIn reports whether the data directory dir has a snapshot of exactly this state.
-func (s *initialStore) hasSnapshotIn(dir string) bool {
+func (s *initialStore) hasSnapshotIn(dir *files.Offline) bool {
 	base, _ := s.encode(io.Discard) // only the writer can fail
-	_, err := os.Stat(snapshotPath(dir, &base.Snapshot))
+	_, err := dir.ReadSnapshot(SnapshotName(&base.Snapshot))
 	return err == nil
 }

@@ -1,11 +1,10 @@
-package standalone
+package core
 
 import (
 	"time"
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/machine"
-	"github.com/castaway-kv/castaway/server/core"
 )
 
 // highestRevision returns the revision of a state's keys or that of its users and roles, whichever is higher.
@@ -28,7 +27,7 @@ func unusedRevision(used kv.Revision, now time.Time) kv.Revision {
 	clock := (micros - kv.Revision(time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC).UnixMicro())) / 10
 	limit := kv.Revision(minLongRevision)
 	if used >= minLongRevision {
-		clock, limit = micros, core.MaxImportedRevision
+		clock, limit = micros, MaxImportedRevision
 	}
 
 	const minPlausibleClock = 1e12 // April 2026

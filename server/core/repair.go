@@ -1,13 +1,10 @@
-package standalone
+package core
 
 import (
 	"bytes"
 	"errors"
 	"io/fs"
-	"math/rand/v2"
-	"os"
 	"slices"
-	"time"
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/auth"
@@ -15,9 +12,7 @@ import (
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/replica"
 	"github.com/castaway-kv/castaway/replica/wal"
-	"github.com/castaway-kv/castaway/server/core"
 	"github.com/castaway-kv/castaway/server/internal/files"
-	"github.com/castaway-kv/castaway/server/internal/files/osdisk"
 )
 
 // ErrLosesAuth is documented in package server.
@@ -25,7 +20,7 @@ var ErrLosesAuth = errors.New("authentication might have been on, but the repair
 
 // RepairPlan mirrors server.RepairPlan, which documents the fields.
 type RepairPlan struct {
-	Damage                     *core.DamagedError
+	Damage                     *DamagedError
 	Revision                   kv.Revision
 	Keys                       int64
 	AuthEnabled                bool
@@ -39,27 +34,14 @@ type RepairPlan struct {
 	salvaged initialStore
 }
 
-// PlanRepair implements server.PlanRepair.
-func PlanRepair(path string) (*RepairPlan, error) {
-	dir, err := files.OpenOffline(path, osdisk.Disk{}, nil)
-	if err != nil {
-		return nil, err
-	}
-
-	r, err := planRepair(dir)
-	if r == nil {
-		return nil, errors.Join(err, dir.Close())
-	}
-	return r, nil
-}
-
-func planRepair(dir *files.Offline) (*RepairPlan, error) {
+// PlanRepair implements server.PlanRepair. random is as in Config.
+func PlanRepair(dir *files.Offline, random func() uint64) (*RepairPlan, error) {
 	if err := dir.FinishReplace(); err != nil {
 		return nil, err
 	}
 
 	r := &RepairPlan{dir: dir}
-	_, err := verify(dir)
+	_, err := Verify(dir)
 	if !errors.As(err, &r.Damage) {
 		return nil, err
 	}
@@ -67,7 +49,7 @@ func planRepair(dir *files.Offline) (*RepairPlan, error) {
 	if r.Replacement, err = dir.PlanReplace(); err != nil {
 		return nil, err
 	}
-	if r.salvaged.identity, err = salvageIdentity(dir); err != nil {
+	if r.salvaged.identity, err = salvageIdentity(dir, random); err != nil {
 		return nil, err
 	}
 	if err := r.salvageState(); err != nil {
@@ -88,10 +70,10 @@ func (r *RepairPlan) Apply() error {
 func (r *RepairPlan) Close() error { return r.dir.Close() }
 
 // salvageIdentity returns the identity of a directory, or a new one if that is lost.
-func salvageIdentity(dir *files.Offline) (core.Identity, error) {
-	identity, err := core.ReadIdentity(dir)
+func salvageIdentity(dir *files.Offline, random func() uint64) (Identity, error) {
+	identity, err := ReadIdentity(dir)
 	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, files.ErrChecksum) {
-		return core.NewIdentity(rand.Uint64), nil
+		return NewIdentity(random), nil
 	}
 	return identity, err
 }
@@ -106,13 +88,13 @@ func (r *RepairPlan) salvageState() error {
 	if err != nil {
 		return err
 	}
-	snapshots, err := usableSnapshots(r.dir.Path(), log.Snapshots)
+	snapshots, err := usableSnapshots(r.dir, log.Snapshots)
 	if err != nil {
 		return err
 	}
 
 	snapshot, entries := longestPrefix(snapshots, readable.Entries)
-	state, report, err := replay(r.dir.Path(), snapshot, entries)
+	state, report, err := replay(r.dir, snapshot, entries)
 	if err != nil {
 		return err
 	}
@@ -144,7 +126,7 @@ func (r *RepairPlan) salvageState() error {
 
 	// Each lost entry has used one revision at most.
 	lostEntries := max(r.Last, end.Index) - end.Index
-	r.NewRevision = unusedRevision(highestRevision(state)+kv.Revision(lostEntries), time.Now())
+	r.NewRevision = unusedRevision(highestRevision(state)+kv.Revision(lostEntries), r.dir.Disk().Now())
 	return state.SkipTo(r.NewRevision)
 }
 
@@ -169,7 +151,7 @@ func isLastEntry(dir string, log files.Log, index raft.Index) bool {
 		return false
 	}
 	found := replica.ReportLog(recovered)
-	return found.Last == index && !found.Torn && core.FindDamage(dir, log, found) == nil
+	return found.Last == index && !found.Torn && FindDamage(dir, log, found) == nil
 }
 
 // longestPrefix returns the parts of the newest recoverable state: a snapshot, which is zero for the empty state, and
@@ -198,13 +180,13 @@ func longestPrefix(snapshots []snapshotFile, entries []raft.Entry) (best snapsho
 }
 
 // usableSnapshots returns the snapshots of a directory that are intact or can be corrected.
-func usableSnapshots(dir string, names []string) (usable []snapshotFile, err error) {
+func usableSnapshots(dir *files.Offline, names []string) (usable []snapshotFile, err error) {
 	for _, name := range names {
-		s, ok := core.ParseSnapshotName(name)
+		s, ok := ParseSnapshotName(name)
 		if !ok {
 			continue
 		}
-		data, err := os.ReadFile(snapshotPath(dir, &s))
+		data, err := dir.ReadSnapshot(name)
 		if err != nil {
 			return nil, err
 		}

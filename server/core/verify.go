@@ -1,20 +1,15 @@
-package standalone
+package core
 
 import (
 	"bytes"
-	"cmp"
-	"fmt"
 	"io/fs"
-	"os"
-	"path/filepath"
 
+	"github.com/castaway-kv/castaway/internal/say"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/machine"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/replica"
-	"github.com/castaway-kv/castaway/server/core"
 	"github.com/castaway-kv/castaway/server/internal/files"
-	"github.com/castaway-kv/castaway/server/internal/files/osdisk"
 )
 
 // Report mirrors server.Report, which documents the fields.
@@ -29,32 +24,22 @@ type Report struct {
 }
 
 // Verify implements server.Verify.
-func Verify(path string) (Report, error) {
-	dir, err := files.OpenOffline(path, osdisk.Disk{}, nil)
-	if err != nil {
-		return Report{}, err
-	}
-
-	report, err := verify(dir)
-	return report, cmp.Or(err, dir.Close())
-}
-
-func verify(dir *files.Offline) (r Report, err error) {
+func Verify(dir *files.Offline) (r Report, err error) {
 	path := dir.Path()
 	log, err := dir.ReadLog()
 	if err != nil {
 		return r, err
 	}
 
-	found, err := core.Recover(path, dir, log)
+	found, err := Recover(path, dir, log)
 	if err != nil {
 		return r, err
 	}
-	if found.Identity == (core.Identity{}) {
-		return r, fmt.Errorf("server: %s is not a data directory of castaway: %s: %w",
+	if found.Identity == (Identity{}) {
+		return r, say.Errorf("server: %s is not a data directory of castaway: %s: %w",
 			path, files.IdentityFile, fs.ErrNotExist)
 	}
-	if _, r, err = replay(path, snapshotFile{Snapshot: found.Base.Snapshot}, found.Base.Entries); err != nil {
+	if _, r, err = replay(dir, snapshotFile{Snapshot: found.Base.Snapshot}, found.Base.Entries); err != nil {
 		return r, err
 	}
 
@@ -64,12 +49,12 @@ func verify(dir *files.Offline) (r Report, err error) {
 }
 
 // replay applies entries to a snapshot in dir, and returns the resulting state with its description.
-func replay(dir string, snapshot snapshotFile, entries []raft.Entry) (*machine.Machine, Report, error) {
-	config := core.MachineConfig(1, 0)
+func replay(dir *files.Offline, snapshot snapshotFile, entries []raft.Entry) (*machine.Machine, Report, error) {
+	config := MachineConfig(1, 0)
 	config.Lease.MinTTL = 1 // a node applies its own at each start
 	state, err := snapshot.load(dir, config)
 	if err == nil {
-		err = core.Replay(dir, state, entries, nil)
+		err = Replay(dir.Path(), state, entries, nil)
 	}
 	if err != nil {
 		return nil, Report{}, err
@@ -93,16 +78,9 @@ type snapshotFile struct {
 }
 
 // load reads the snapshot as a node does.
-func (s *snapshotFile) load(dir string, config machine.Config) (*machine.Machine, error) {
+func (s *snapshotFile) load(dir *files.Offline, config machine.Config) (*machine.Machine, error) {
 	if s.corrected != nil {
 		return replica.LoadSnapshot(config, s.Snapshot, bytes.NewReader(s.corrected))
 	}
-	return core.LoadSnapshot(dir, config, s.Snapshot, func(string) (files.File, error) {
-		return withChecksum(os.Open(snapshotPath(dir, &s.Snapshot)))
-	})
-}
-
-// snapshotPath is the path of a snapshot's file in the data directory dir.
-func snapshotPath(dir string, s *raft.Snapshot) string {
-	return filepath.Join(dir, "snapshot", core.SnapshotName(s))
+	return LoadSnapshot(dir.Path(), config, s.Snapshot, dir.OpenSnapshot)
 }
