@@ -39,13 +39,14 @@ const (
 	kindCommand
 	kindAuth
 	kindLeaseCheckpoint
+	kindTimed
 )
 
 // requestNames describes each type of request in errors. It is indexed by the wire tag minus one.
 var requestNames = [...]string{
 	"a range", "a put", "a delete", "a transaction", "a compaction",
 	"a lease grant", "a lease revocation", "a keep-alive", "a time-to-live request", "a lease list",
-	"an alarm request", "a command", "a request on users or roles", "a lease checkpoint",
+	"an alarm request", "a command", "a request on users or roles", "a lease checkpoint", "a timed request",
 }
 
 // The field numbers in the encoding of each request type, and of Compare.
@@ -91,6 +92,10 @@ const (
 	leaseTTL  = 2 // in a LeaseGrantRequest
 	leaseKeys = 2 // in a LeaseTimeToLiveRequest
 	leaseTime = 2 // in a LeaseCheckpointRequest
+
+	timedTime    = 1
+	timedLeases  = 2
+	timedRequest = 3
 
 	alarmAction = 1
 	alarmMember = 2
@@ -150,6 +155,12 @@ func AppendRequest(dst []byte, r Request) []byte {
 	case LeaseCheckpointRequest:
 		dst = appendNumber(append(dst, kindLeaseCheckpoint), leaseID, uint64(r.ID))
 		dst = appendNumber(dst, leaseTime, uint64(r.Time))
+	case TimedRequest:
+		dst = appendNumber(append(dst, kindTimed), timedTime, uint64(r.Time))
+		for _, grant := range r.Leases {
+			dst = AppendRequest(append(dst, timedLeases), grant)
+		}
+		dst = AppendRequest(append(dst, timedRequest), r.Request)
 	case AlarmRequest:
 		dst = appendNumber(append(dst, kindAlarm), alarmAction, uint64(r.Action))
 		dst = appendNumber(dst, alarmMember, r.Member)
@@ -281,7 +292,7 @@ func (d *decoder) request(maxNesting int) (r Request) {
 	case kind == 0 || kind > uint64(len(requestNames)):
 		d.Fail("unknown kind of request %d", kind)
 		return nil
-	case kind == kindTxn && maxNesting == 0:
+	case (kind == kindTxn || kind == kindTimed) && maxNesting == 0:
 		d.Fail("more than %d nested transactions", maxDepth)
 		return nil
 	}
@@ -311,6 +322,8 @@ func (d *decoder) request(maxNesting int) (r Request) {
 		r = LeaseListRequest{}
 	case kindLeaseCheckpoint:
 		r = LeaseCheckpointRequest{ID: LeaseID(d.number(leaseID)), Time: WallTime(d.number(leaseTime))}
+	case kindTimed:
+		r = d.timedRequest(maxNesting - 1)
 	case kindAlarm:
 		r = AlarmRequest{
 			Action: AlarmAction(d.enum(alarmAction)), Member: d.number(alarmMember), Alarm: Alarm(d.enum(alarmAlarm)),
@@ -380,6 +393,26 @@ func (d *decoder) txnRequest(maxNesting int) (r TxnRequest) {
 		r.Failure = append(r.Failure, d.request(maxNesting))
 		d.nextField(txnFailure)
 	}
+	return r
+}
+
+// timedRequest is like txnRequest. The field Request is required.
+func (d *decoder) timedRequest(maxNesting int) TimedRequest {
+	r := TimedRequest{Time: WallTime(d.number(timedTime))}
+	for d.field == timedLeases {
+		grant, isGrant := d.request(maxNesting).(LeaseGrantRequest)
+		if !isGrant {
+			d.Fail("a lease that is no grant")
+		}
+		r.Leases = append(r.Leases, grant)
+		d.nextField(timedLeases)
+	}
+
+	if d.field != timedRequest {
+		d.Fail("a timed request without a request")
+	}
+	r.Request = d.request(maxNesting)
+	d.nextField(timedRequest + 1)
 	return r
 }
 

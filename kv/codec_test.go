@@ -183,7 +183,7 @@ func TestDecodeRefuses(t *testing.T) {
 	for _, tc := range []struct{ encoded, why string }{
 		{"", "byte 0 of 0: ends too early"},
 		{"\x00", "unknown kind of request 0"},
-		{"\x0f\x00", "unknown kind of request 15"},
+		{"\x10\x00", "unknown kind of request 16"},
 		{"\x02", "ends too early"},
 		{"\x02\x00\x00", "byte 2 of 3: 1 bytes after its end"},
 		{"\x02\x07\x01\x00", "a put has no field 7"},
@@ -205,6 +205,9 @@ func TestDecodeRefuses(t *testing.T) {
 		{"\x01\x05\x02\x00", "number 2 above 1"},
 		{"\x04\x01\x02\x80\x02\x00\x00", "number 256 above 255"},
 		{"\x02\x81\x00\x01k\x00", "longer than it needs to be"},
+		{"\x0f\x00", "a timed request without a request"},
+		{"\x0f\x02\x02\x00\x03\x02\x00\x00", "a lease that is no grant"},
+		{strings.Repeat("\x0f\x03", maxDepth+1), "more than 129 nested"},
 		{"\x02\x01\x05key\x00", "a string of 5 bytes, only 4 left"},
 		{"\x02\x01\xff\xff\xff\xff\xff\xff\xff\xff\xff\x01k\x00", "a string of 18446744073709551615 bytes, only 2 left"},
 		{"\x01\x03\xff\xff\xff\xff\xff\xff\xff\xff\xff\x02\x00", "more than 64 bits"},

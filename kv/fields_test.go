@@ -12,10 +12,12 @@ import (
 	"github.com/castaway-kv/castaway/kv/requesttest"
 )
 
-// samples adds the request that has only the binary form, because no client sends it.
+// samples adds the requests that have only the binary form, because etcd's clients don't send them.
 func samples(t *testing.T) []kv.Request {
 	t.Helper()
-	return append(requesttest.Samples(t), kv.LeaseCheckpointRequest{ID: 1, Time: 2})
+	return append(requesttest.Samples(t), kv.LeaseCheckpointRequest{ID: 1, Time: 2}, kv.TimedRequest{
+		Time: 1, Leases: []kv.LeaseGrantRequest{{ID: 2, TTL: 3}, {ID: 4, TTL: 5}}, Request: kv.PutRequest{Key: "a", Lease: 2},
+	})
 }
 
 func TestEncodingKeepsEveryField(t *testing.T) {

@@ -93,6 +93,9 @@ func (r LeaseKeepAliveRequest) String() string { return "lease keep-alive --once
 // String returns text such as `lease checkpoint 1f`. etcdctl has no such command.
 func (r LeaseCheckpointRequest) String() string { return "lease checkpoint " + r.ID.String() }
 
+// String returns the command for r.Request.
+func (r TimedRequest) String() string { return r.Request.String() }
+
 // String returns the request as an etcdctl command, such as `lease timetolive 1f`.
 func (r LeaseTimeToLiveRequest) String() string {
 	return "lease timetolive " + r.ID.String() + formatFlag("keys", r.Keys)

@@ -49,14 +49,24 @@ type LeaseTimeToLiveRequest struct {
 // LeaseListRequest lists all leases.
 type LeaseListRequest struct{}
 
-// LeaseCheckpointRequest lets a lease's deadline survive a restart by recording that the lease was last granted or
-// renewed no later than Time. Clients don't send this request; a standalone node writes it to its own log. The response
-// is an empty LeaseKeepAliveResponse.
+// LeaseCheckpointRequest moves the deadline of a lease by recording that the lease was renewed at Time. Clients don't
+// send this request; a standalone node writes it to its own log. The response is an empty LeaseKeepAliveResponse.
 type LeaseCheckpointRequest struct {
-	// ID is the lease that was renewed. If ID is 0, the request applies to all leases: Time replaces each recorded time
-	// that is later or unknown. A request whose ID and Time are both 0 therefore erases all recorded times.
+	// ID is the lease that was renewed. The logs of earlier releases also contain the ID 0, which stands for all
+	// leases: Time then replaces each recorded time that is later or unknown, so a Time of 0 erases them all.
 	ID   LeaseID
 	Time WallTime
+}
+
+// TimedRequest is a write that grants leases with deadlines, as a standalone node logs it. The response is that of
+// Request. Clients don't send this request, except for the npm package.
+type TimedRequest struct {
+	// Time is when the leases were granted. Each has its deadline a TTL later, or none if Time is 0.
+	Time WallTime
+	// Leases are granted for the puts in Request. They are implicit: each ends as soon as it has no keys.
+	Leases []LeaseGrantRequest
+	// Request is a put or a transaction, or else the grant of an ordinary lease.
+	Request Request
 }
 
 // WallTime is a reading of the wall clock, in nanoseconds since 1970. 0 means unknown.
@@ -113,3 +123,4 @@ func (LeaseKeepAliveRequest) isRequest()  {}
 func (LeaseTimeToLiveRequest) isRequest() {}
 func (LeaseListRequest) isRequest()       {}
 func (LeaseCheckpointRequest) isRequest() {}
+func (TimedRequest) isRequest()           {}

@@ -25,7 +25,7 @@ type KeyValue struct {
 //   - For keys: RangeRequest, PutRequest, DeleteRangeRequest, or TxnRequest, which combines them.
 //   - For history: CompactRequest.
 //   - For leases: LeaseGrantRequest, LeaseRevokeRequest, LeaseKeepAliveRequest, LeaseTimeToLiveRequest,
-//     LeaseListRequest, or LeaseCheckpointRequest.
+//     LeaseListRequest, LeaseCheckpointRequest, or TimedRequest.
 //   - For alarms: AlarmRequest.
 //   - For users and roles: AuthRequest.
 //   - For a user-defined state machine: CommandRequest.
@@ -182,6 +182,16 @@ func Grows(r Request) bool {
 	default:
 		return false
 	}
+}
+
+// Flatten returns r, followed by the operations in both of its branches, at any depth, if it's a transaction.
+func Flatten(r Request) []Request {
+	all := []Request{r}
+	txn, _ := r.(TxnRequest)
+	for _, op := range slices.Concat(txn.Success, txn.Failure) {
+		all = append(all, Flatten(op)...)
+	}
+	return all
 }
 
 // allRanges reports whether every operation in ops is a RangeRequest.

@@ -197,6 +197,8 @@ type SnapshotJob struct {
 	// Checkpoint is set only with Config.Standalone. The caller must then insert it into the WAL itself, as
 	// wal.Writer.Split describes, and may delete the earlier records and snapshots before it passes SnapshotSaved.
 	Checkpoint *wal.Checkpoint
+	// Index is set by Encode, for a host that wants to be able to call machine.Salvage.
+	Index []uint64
 }
 
 // Reply is the outcome of a Request: a Response or an error. An error is definite: the request has

@@ -21,7 +21,7 @@ var crcTable = crc64.MakeTable(crc64.ECMA)
 // concurrently with the member's next steps. It fails only if w does.
 func (s *SnapshotJob) Encode(w io.Writer) (size, checksum uint64, err error) {
 	sum := &checksumWriter{}
-	err = s.State.Save(io.MultiWriter(w, sum))
+	s.Index, err = s.State.SaveIndexed(io.MultiWriter(w, sum))
 	return sum.size, sum.crc, err
 }
 

@@ -19,15 +19,18 @@ type Config struct {
 	// that nothing else opens it, because two nodes sharing a directory will destroy its data. Locks are still used
 	// where they are available.
 	AllowUnlocked bool
-	// Ballast reserves 8 MiB in Dir on Linux and in Node, so that the node can start and delete keys even after the
-	// disk fills up. Reserving the space takes a few milliseconds, which adds up in tests with many short-lived nodes.
+	// Ballast reserves 8 MiB in Dir on Linux, so that the node can expire leases and, after a restart, delete keys even
+	// if the disk has filled up. Reserving the space takes a few milliseconds, which adds up in tests with many
+	// short-lived nodes.
 	Ballast bool
 	// ElectionTimeout is only used to derive the minimum lease TTL, which is 1.5 times as long, rounded up to whole
 	// seconds. The default is 1 s, as in etcd.
 	ElectionTimeout time.Duration
-	// KeepDeadlines makes a lease expire at its wall-clock deadline even if the node was closed or suspended in the
-	// meantime, at the cost of one sync per renewal. Without it, a restart resets every lease to its full TTL, as in
-	// etcd, so a lease will never expire if your program always exits sooner than that.
+	// NoDeadlines grants leases that start over with their full TTL after a restart, as in etcd, which saves one sync
+	// per renewal. Such a lease will never expire if your program always exits sooner than that. By default, a lease
+	// expires at its deadline on the system clock, even if the node was closed or suspended in the meantime.
+	NoDeadlines bool
+	// KeepDeadlines has no effect, because it describes the default.
 	KeepDeadlines bool
 	// RequestTimeout is how long a request waits for the disk before failing with kv.ErrTimeout. The default is 7 s, as
 	// in etcd.
@@ -84,7 +87,7 @@ type Limits struct {
 //
 // The node also discards optional history when the quota or the disk runs short. To free disk space, however, it must
 // first write a snapshot, so follow the [rule for disk space]. On a smaller disk, even overwriting keys can fail with
-// kv.ErrNoSpace until you enlarge it. Once there is space again, the node disarms the NOSPACE alarm and writes resume.
+// kv.ErrNoSpace until you enlarge it. A write that fits is accepted, whatever was refused before.
 //
 // # Slow readers
 //
@@ -110,7 +113,8 @@ type Compaction struct {
 	// Revisions keeps at least this many recent revisions, like etcd's --auto-compaction-mode=revision.
 	Revisions int64
 	// KeepAll keeps everything, as etcd does by default. It's then up to your program to compact with a
-	// kv.CompactRequest and to disarm the NOSPACE alarm with a kv.AlarmRequest.
+	// kv.CompactRequest. In castaway serve and embed.Start, exceeding the quota also raises the NOSPACE alarm, which
+	// stays until a client disarms it.
 	KeepAll bool
 	// Recent keeps only optional history.
 	Recent bool
@@ -119,7 +123,7 @@ type Compaction struct {
 func (c *Config) convert() standalone.Config {
 	return standalone.Config{
 		Dir: c.Dir, NoSync: c.NoSync, AllowUnlocked: c.AllowUnlocked, Ballast: c.Ballast,
-		ElectionTimeout: c.ElectionTimeout, KeepDeadlines: c.KeepDeadlines, RequestTimeout: c.RequestTimeout,
+		ElectionTimeout: c.ElectionTimeout, KeepDeadlines: !c.NoDeadlines, RequestTimeout: c.RequestTimeout,
 		Limits: core.Limits(c.Limits), Compaction: core.Compaction(c.Compaction),
 		Log: c.Log, OnSync: c.OnSync,
 	}

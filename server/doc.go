@@ -36,18 +36,20 @@
 // on the caller's goroutine after it has released the mutex. When the log has too many writes in progress, new ones
 // wait outside it.
 //
-// All writes that arrive during a sync share the next one (group commit). The node stops as soon as the log reports an
-// error, since the state of the disk is then unknown. On restart, it recovers from the data on disk.
+// All writes that arrive during a sync share the next one (group commit). If the node runs out of space, inodes, or file
+// descriptors, it cuts the log back to its last synced record and refuses writes with kv.ErrNoSpace until they fit
+// again. After a failed sync or any other error, it stops, since the state of the disk is then unknown. On restart, it
+// recovers from the data on disk.
 //
 // The data directory is larger than the store because it holds three things at once: the last snapshot of the store, a
 // log of later writes that grows to about the same size, and the next snapshot while it's being written.
 //
 // # Leases
 //
-// With [Config.KeepDeadlines], the node logs the wall-clock time in a [kv.LeaseCheckpointRequest] before acknowledging
-// a grant or renewal. Snapshots and exports preserve these times. Starting without the option erases them, because
-// renewals will no longer be logged, and a lease with no recorded time gets its full TTL. Whenever the wall clock jumps
-// forward, the jump counts as elapsed time, even if it only corrects an error.
+// A lease ends at its deadline on the system clock, or once it has run for its full TTL without a renewal, whichever
+// comes first. The deadline is logged with the grant and with each renewal, and backups preserve it. The grant decides
+// whether a lease has one (see [Config.NoDeadlines]), so it doesn't matter which program opens the store later. A read
+// never returns an expired key: it waits for the revocation, or fails with kv.ErrNoSpace if that can't be logged.
 //
 // # Damage
 //
@@ -66,8 +68,8 @@
 // write can look like damage on a file system that exposes old data in place of an unfinished write, such as ext4 with
 // data=writeback.
 //
-// The node can only measure free disk space on Linux, macOS, and FreeBSD. Elsewhere, a full disk stops the node, so you
-// should set [Limits.Quota] well below the size of the disk.
+// The node can only measure free disk space on Linux, macOS, and FreeBSD. Elsewhere, it can't keep room for deleting
+// keys, so you should set [Limits.Quota] well below the size of the disk.
 //
 // # WebAssembly
 //

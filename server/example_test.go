@@ -184,8 +184,7 @@ func ExampleNode_Watch_resume() {
 
 // This example attaches a key to a lease, so the key disappears when its owner stops renewing the lease.
 //
-// As in etcd, a restart resets every lease to its full TTL. If your program runs for less time than that, set
-// Config.KeepDeadlines.
+// Unlike in etcd, the lease keeps counting down while your program isn't running; see Config.NoDeadlines.
 func Example_lease() {
 	ctx := context.Background()
 	node, err := server.Open(server.Config{})

@@ -7,6 +7,7 @@ import (
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/watch"
+	"github.com/castaway-kv/castaway/server/core"
 	"github.com/castaway-kv/castaway/server/standalone"
 )
 
@@ -113,14 +114,29 @@ func (n *Node) Watch(ctx context.Context, r watch.CreateRequest) iter.Seq2[Event
 func (n *Node) Export(ctx context.Context, w io.Writer) error { return n.inner().Export(ctx, w) }
 
 // Import fills a new store from the output of [Node.Export]. The import is atomic, and other writes wait for it to
-// finish. The store becomes an exact copy, and also takes over the export's history setting unless it has been given
-// one other than the default of Open. Leases continue as they would after a restart. If the export has authentication
-// enabled, the caller must either be root in the exported data or use [WithFullAccess].
+// finish. It keeps the history but raises all revisions above any that the exported store can have reached since, so no
+// client mistakes a new write for a lost one. Pass [ExactCopy] to keep them.
 //
-// Import fails if the data exceeds the quota. It can also return ErrNotNew, ErrRevisionTooHigh, kv.ErrNoSpace,
+// The store takes over the export's history setting unless one was chosen for it. Leases continue as they would after a
+// restart. If the export has authentication enabled, the caller must either be root in the exported data or use
+// [WithFullAccess].
+//
+// Import fails if the current keys exceed the quota. It can also return ErrNotNew, ErrRevisionTooHigh, kv.ErrNoSpace,
 // ErrUnknownVersion, mvcc.ErrDamaged, or an error from reading r. If the disk fails or times out, the node stops, and
 // after a restart the store will contain either all of the imported data or none of it.
-func (n *Node) Import(ctx context.Context, r io.Reader) error { return n.inner().Import(ctx, r) }
+func (n *Node) Import(ctx context.Context, r io.Reader, options ...ImportOption) error {
+	mode := core.FillNewStore
+	for _, option := range options {
+		mode = option.mode
+	}
+	return n.inner().Import(ctx, r, mode)
+}
+
+// ImportOption is an option for [Node.Import].
+type ImportOption struct{ mode core.ImportMode }
+
+// ExactCopy keeps the export's revisions, so the store will reuse those of any writes that followed the export.
+func ExactCopy() ImportOption { return ImportOption{core.CopyExactly} }
 
 // Defragment frees the disk space used by deleted and compacted data. It does so by writing a new snapshot and deleting
 // the old one along with the log. It returns kv.ErrNoSpace if the snapshot doesn't fit on the disk, and it can also

@@ -54,31 +54,48 @@ func Restore(path string, state *machine.Machine, bump kv.Revision) error {
 type RepairPlan struct {
 	// Damage describes what is wrong with the directory.
 	Damage *DamagedError
-	// Revision, Keys, and AuthEnabled describe the salvaged state, which is the state just before the first missing log
-	// entry.
+	// Revision, Keys, and AuthEnabled describe the outcome of a rollback, which is the state just before the first
+	// missing log entry.
 	Revision    kv.Revision
 	Keys        int64
 	AuthEnabled bool
 	// NewRevision is the revision of the repaired store. If any write might have been lost, it is higher than any
 	// revision a client could have seen, and the store is compacted at that revision. Otherwise, it equals Revision.
 	NewRevision kv.Revision
-	// First and Last delimit the log entries that the repair is known to lose. Both are 0 if there are none.
+	// First and Last delimit the log entries that a rollback is known to lose. Both are 0 if there are none.
 	First, Last raft.Index
 	// CorrectsByte is set if the repair will correct a single damaged byte in the snapshot. SavesNothing is set if the
-	// repaired store would be empty because neither the start of the log nor a usable snapshot is left.
+	// store would be empty after a rollback because neither the start of the log nor a usable snapshot is left.
 	CorrectsByte, SavesNothing bool
 	// KeptIn is the subdirectory that the damaged files will be moved to, and Links lists any that are symbolic links.
 	// Because the links are moved too, the repaired store won't use their targets.
 	KeptIn string
 	Links  []string
-	// LosesAuth is set if authentication might have been on, but is off in the salvaged state. Apply then returns
+	// LosesAuth is set if authentication might have been on, but is off after a rollback. Apply then returns
 	// ErrLosesAuth unless you set DropAuth.
 	LosesAuth, DropAuth bool
+
+	// Salvage describes the other outcome, which Apply chooses if you set UseSalvage. It is nil if the two are the same.
+	Salvage    *Salvage
+	UseSalvage bool
+	// SkippedKeys and SkippedAuth list the intact writes that even a salvage has to skip, because they depend on lost
+	// data. Such a key is missing, or has an older value.
+	SkippedKeys []kv.Span
+	SkippedAuth []kv.AuthRequest
 
 	inner *core.RepairPlan
 }
 
-// PlanRepair determines what can be salvaged from a data directory. It doesn't modify the directory, except to complete
+// Salvage describes a repair that also keeps what is intact beyond the damage: the rest of a snapshot, and later writes,
+// deletions, and changes to users. Every value was committed at some time, but together they can form a state that never
+// existed. The keys from beyond the damage get new revisions and versions.
+type Salvage struct {
+	// Keys, AuthEnabled, and LosesAuth are as in RepairPlan.
+	Keys                   int64
+	AuthEnabled, LosesAuth bool
+}
+
+// PlanRepair determines what can be saved from a data directory. It doesn't modify the directory, except to complete
 // an interrupted repair or restore, as Open would.
 //
 // It returns nil if the directory isn't damaged. If Verify reports an error that a repair can't fix, PlanRepair returns
@@ -90,14 +107,14 @@ func PlanRepair(path string) (*RepairPlan, error) {
 	}
 	return &RepairPlan{
 		r.Damage, r.Revision, r.Keys, r.AuthEnabled, r.NewRevision, r.First, r.Last, r.CorrectsByte, r.SavesNothing,
-		r.KeptIn, r.Links, r.LosesAuth, false, r,
+		r.KeptIn, r.Links, r.LosesAuth, false, (*Salvage)(r.Salvage), false, r.SkippedKeys, r.SkippedAuth, r,
 	}, nil
 }
 
-// Apply replaces the damaged store with the salvaged state, moving the damaged files to KeptIn unchanged. Because it is
+// Apply replaces the damaged store with the chosen outcome, moving the damaged files to KeptIn unchanged. Because it is
 // atomic, you can plan and apply the repair again after any failure.
 func (r *RepairPlan) Apply() error {
-	r.inner.DropAuth = r.DropAuth
+	r.inner.DropAuth, r.inner.UseSalvage = r.DropAuth, r.UseSalvage
 	return r.inner.Apply()
 }
 

@@ -56,6 +56,15 @@ type storedLease struct {
 	RenewedAt int64 `json:"renewedAt,string"`
 }
 
+// renewalOf returns the time of a renewal, or 0 for none. The samples up to 0.5 have sampleTime in place of 0, because
+// their releases gave such a lease a deadline when they opened it.
+func renewalOf(at kv.WallTime) int64 {
+	if int64(at) == sampleTime.UnixNano() {
+		return 0
+	}
+	return int64(at)
+}
+
 func storedKeyOf(p kv.KeyValue) storedKey {
 	return storedKey{
 		[]byte(p.Key), []byte(p.Value), int64(p.CreateRevision), int64(p.ModRevision), p.Version, int64(p.Lease),
@@ -101,7 +110,7 @@ func contentsOf(t *testing.T, n *server.Node) storeContents {
 	}
 
 	for id, ttl := range state.Leases().All() {
-		c.Leases = append(c.Leases, storedLease{int64(id), int64(ttl), int64(state.Leases().RenewedAt(id))})
+		c.Leases = append(c.Leases, storedLease{int64(id), int64(ttl), renewalOf(state.Leases().Terms(id).RenewedAt)})
 	}
 	for _, a := range n.Status().Alarms {
 		c.Alarms = append(c.Alarms, a.Alarm.String())
@@ -134,6 +143,9 @@ func forEachStore(t *testing.T, pattern string, test func(t *testing.T, sample s
 	forEachSample(t, pattern, func(t *testing.T, sample string) {
 		var want storeContents
 		check(t, json.Unmarshal(readFile(t, sample, "contents.json"), &want))
+		for i := range want.Leases {
+			want.Leases[i].RenewedAt = renewalOf(kv.WallTime(want.Leases[i].RenewedAt))
+		}
 		synctest.Test(t, func(t *testing.T) {
 			time.Sleep(time.Until(sampleTime))
 			test(t, sample, want)
@@ -143,7 +155,7 @@ func forEachStore(t *testing.T, pattern string, test func(t *testing.T, sample s
 
 func openStore(t *testing.T, dir string, compaction server.Compaction) *server.Node {
 	t.Helper()
-	n, err := server.Open(server.Config{Dir: dir, KeepDeadlines: true, Compaction: compaction})
+	n, err := server.Open(server.Config{Dir: dir, Compaction: compaction})
 	check(t, err)
 	t.Cleanup(func() { _ = n.Close() }) // the test may have closed it already
 	return n
@@ -262,16 +274,13 @@ func TestStoredExportsAndSnapshots(t *testing.T) {
 	forEachStore(t, "stores/*", func(t *testing.T, sample string, want storeContents) {
 		want.Alarms = nil // they concern the disk that the data came from
 		imported := openStore(t, t.TempDir(), server.Compaction{})
-		check(t, imported.Import(server.WithFullAccess(t.Context()), bytes.NewReader(readFile(t, sample, "export"))))
+		check(t, imported.Import(server.WithFullAccess(t.Context()), bytes.NewReader(readFile(t, sample, "export")), server.ExactCopy()))
 		expectContents(t, imported, want)
 
 		restore := func(file string) *server.Node {
 			dir := t.TempDir()
 			castaway(t, "restore", filepath.Join(sample, file), "--data-dir", dir, "--exact-copy")
-			want, err := os.ReadFile(filepath.Join(sample, "backup-history.json"))
-			if err != nil { // the backups carry none
-				want = []byte(`{"keep_all":true}` + "\n")
-			}
+			want, _ := os.ReadFile(filepath.Join(sample, "backup-history.json")) // the backups may carry none
 			if got, _ := os.ReadFile(filepath.Join(dir, "history.json")); !bytes.Equal(got, want) {
 				t.Errorf("%s restores the history setting %q, want %q", file, got, want)
 			}
@@ -279,8 +288,10 @@ func TestStoredExportsAndSnapshots(t *testing.T) {
 		}
 		expectContents(t, restore("export"), want)
 
-		for i := range want.Leases { // etcd's format doesn't record renewals
-			want.Leases[i].RenewedAt = sampleTime.UnixNano()
+		if filepath.Base(filepath.Dir(filepath.Dir(sample))) <= "0.5" { // whose snapshots have no deadlines
+			for i := range want.Leases {
+				want.Leases[i].RenewedAt = 0
+			}
 		}
 		expectContents(t, restore("etcd.db"), want)
 	})

@@ -11,6 +11,8 @@
 // that was lost, duplicated, moved or taken from another file is detected as reliably as a
 // flipped bit. A value can span several blocks. A reader keeps one block at a time and
 // verifies its checksum before it reads any value. It reads no bytes after the end mark.
+//
+// To resume after a damaged block, a reader needs an index, which is kept outside the stream; see [Writer.Index].
 package blocks
 
 import (

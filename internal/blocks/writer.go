@@ -15,6 +15,12 @@ type Writer struct {
 	block []byte
 	crc   uint32
 	err   error
+
+	// size counts the bytes that have been written, and marks lists the results of Mark, as Index describes them.
+	size  uint64
+	marks []uint64
+	// isMarked is set once the current block has a mark.
+	isMarked bool
 }
 
 // initialCapacity is the initial size in bytes of a Writer's buffer. It is far below BlockSize because most streams in
@@ -28,6 +34,7 @@ func NewWriter(dst io.Writer, formatName string, version byte) *Writer {
 	magic := append([]byte(formatName), '\n', version)
 	w.crc = crc32.Checksum(magic, castagnoli)
 	_, w.err = dst.Write(magic)
+	w.size = uint64(len(magic))
 	return w
 }
 
@@ -76,5 +83,6 @@ func (w *Writer) flush() {
 	binary.LittleEndian.PutUint32(w.block[4:], w.crc)
 
 	_, w.err = w.out.Write(w.block)
-	w.block = w.block[:headerSize]
+	w.size += uint64(len(w.block))
+	w.block, w.isMarked = w.block[:headerSize], false
 }

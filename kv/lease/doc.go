@@ -16,8 +16,9 @@
 // which are not in the log. It resets every lease to its full TTL, so a lease can outlive its TTL, but never expires
 // early. All of this works like etcd's lessor, with time as an argument.
 //
-// A single node has only one clock. It can log the times of renewals with [Lessor.Checkpoint], and continue from them
-// after a restart with [Lessor.Resume].
+// A single node has only one wall clock, so it can give a lease a deadline on that, which survives a restart. Such a
+// lease expires at its deadline, or once it has run for its TTL without a renewal, whichever comes first. The node logs
+// the times of the grant and the renewals (see [Terms]), and calls [Lessor.Resume] and [Lessor.SetWallClock].
 //
 // A Lessor must be used by one goroutine at a time. The cost of Clone does not depend on the number of leases.
 package lease

@@ -23,7 +23,7 @@ type Config struct {
 // Lessor manages the leases of one member and the keys attached to them. Create one with New.
 type Lessor struct {
 	config Config
-	leases cow.Map[kv.LeaseID, grant]
+	leases cow.Map[kv.LeaseID, Terms]
 	// leaseOf maps each attached key to its lease, which always exists (invariant 2).
 	leaseOf cow.Map[string, kv.LeaseID]
 	// attached holds the same key-lease pairs as leaseOf (invariant 1), ordered by lease to find a lease's keys.
@@ -35,13 +35,20 @@ type Lessor struct {
 	timers cow.Map[kv.LeaseID, timer]
 	// queue orders all lease expiry timers by when they fire, with one item per timer (invariant 3).
 	queue cow.Map[queueItem, struct{}]
+	// wallQueue orders the timers that have a wallDeadline by that.
+	wallQueue cow.Map[queueItem, struct{}]
+	// epoch is what the wall clock would have read at the time 0, going by the last call of SetWallClock.
+	epoch time.Duration
 }
 
-// grant is what all members know about a lease, apart from its keys.
-type grant struct {
-	ttl kv.TTL
-	// renewedAt is by when the lease was last granted or renewed, or 0 if Checkpoint hasn't recorded that.
-	renewedAt kv.WallTime
+// Terms is what all members know about a lease, apart from its keys. In a cluster, only TTL is ever set.
+type Terms struct {
+	TTL kv.TTL
+	// RenewedAt is when the lease was last granted or renewed, which is a TTL before its deadline on the wall clock. It
+	// is 0 if the lease has no such deadline.
+	RenewedAt kv.WallTime
+	// IsImplicit is set if the lease was granted with a write, and ends once it has no keys.
+	IsImplicit bool
 }
 
 // attachment records that a key is attached to a lease.
@@ -57,6 +64,9 @@ type timer struct {
 	// fireAt is when the leader next proposes to revoke the lease: first at the lease's deadline, and then every
 	// retryInterval until the revocation is applied.
 	fireAt time.Duration
+	// wallDeadline is the lease's deadline on the wall clock, as the time since 1970. It is 0 if the lease has none, or
+	// has expired. Once the wall clock reaches it, SetWallClock brings the other two forward.
+	wallDeadline time.Duration
 }
 
 // queueItem is a lease in the expiry queue.
@@ -69,7 +79,7 @@ type queueItem struct {
 func New(config Config) *Lessor {
 	l := &Lessor{
 		config:  config,
-		leases:  cow.NewMap[kv.LeaseID, grant](cmp.Less[kv.LeaseID]),
+		leases:  cow.NewMap[kv.LeaseID, Terms](cmp.Less[kv.LeaseID]),
 		leaseOf: cow.NewMap[string, kv.LeaseID](cmp.Less[string]),
 		attached: cow.NewMap[attachment, struct{}](func(a, b attachment) bool {
 			if a.lease != b.lease {
@@ -88,6 +98,7 @@ func (l *Lessor) Clone() *Lessor {
 	c.leases = l.leases.Clone()
 	c.timers = l.timers.Clone()
 	c.queue = l.queue.Clone()
+	c.wallQueue = l.wallQueue.Clone()
 	c.leaseOf = l.leaseOf.Clone()
 	c.attached = l.attached.Clone()
 	return &c
@@ -96,23 +107,31 @@ func (l *Lessor) Clone() *Lessor {
 // Grant creates a lease and returns its time to live, which is at least the minimum. The errors are kv.ErrTTLTooLarge,
 // kv.ErrLeaseExists, and kv.ErrLeaseNotFound for the ID 0, because the caller must choose an ID.
 func (l *Lessor) Grant(now time.Duration, id kv.LeaseID, ttl kv.TTL) (kv.TTL, error) {
+	return l.GrantWith(now, id, Terms{TTL: ttl})
+}
+
+// GrantWith is like Grant. A lease with a deadline gets exactly its TTL, so that a restart with another minimum can't
+// move the deadline.
+func (l *Lessor) GrantWith(now time.Duration, id kv.LeaseID, terms Terms) (kv.TTL, error) {
 	if id == 0 {
 		return 0, kv.ErrLeaseNotFound
 	}
-	if ttl > kv.MaxTTL {
+	if terms.TTL > kv.MaxTTL {
 		return 0, kv.ErrTTLTooLarge
 	}
 	if l.Granted(id) {
 		return 0, kv.ErrLeaseExists
 	}
 
-	ttl = max(ttl, l.config.MinTTL)
-	l.leases.Set(id, grant{ttl: ttl})
+	if terms.RenewedAt == 0 {
+		terms.TTL = max(terms.TTL, l.config.MinTTL)
+	}
+	l.leases.Set(id, terms)
 	// Only the leader's lessor is primary, and keeps expiry timers.
 	if l.primary {
-		l.schedule(id, l.config.Rules.RenewalDeadline(now, ttl))
+		l.schedule(id, l.config.Rules.RenewalDeadline(now, terms.TTL), terms)
 	}
-	return ttl, nil
+	return terms.TTL, nil
 }
 
 // Revoke removes a lease and returns its keys in ascending order. The caller deletes them
@@ -130,6 +149,16 @@ func (l *Lessor) Revoke(id kv.LeaseID) (keys []string, err error) {
 	l.leases.Delete(id)
 	l.unschedule(id)
 	return keys, nil
+}
+
+// EndIfUnused removes a lease if it is implicit and has no keys.
+func (l *Lessor) EndIfUnused(id kv.LeaseID) {
+	if !l.Terms(id).IsImplicit {
+		return
+	}
+	if _, isUsed := l.NextKey(id, ""); !isUsed {
+		_, _ = l.Revoke(id) // it exists
+	}
 }
 
 // Len returns the number of leases.
@@ -168,16 +197,19 @@ func (l *Lessor) NextKey(id kv.LeaseID, from string) (key string, found bool) {
 }
 
 // TTL returns the TTL with which lease id was granted, or 0 if it does not exist.
-func (l *Lessor) TTL(id kv.LeaseID) kv.TTL {
-	g, _ := l.leases.Get(id)
-	return g.ttl
+func (l *Lessor) TTL(id kv.LeaseID) kv.TTL { return l.Terms(id).TTL }
+
+// Terms returns those of lease id, which are zero if it does not exist.
+func (l *Lessor) Terms(id kv.LeaseID) Terms {
+	terms, _ := l.leases.Get(id)
+	return terms
 }
 
 // All iterates over the leases in ascending order, with their full times to live. The
 // lessor must not be changed during the iteration.
 func (l *Lessor) All() iter.Seq2[kv.LeaseID, kv.TTL] {
 	return func(yield func(kv.LeaseID, kv.TTL) bool) {
-		l.leases.All()(func(id kv.LeaseID, g grant) bool { return yield(id, g.ttl) })
+		l.leases.All()(func(id kv.LeaseID, terms Terms) bool { return yield(id, terms.TTL) })
 	}
 }
 

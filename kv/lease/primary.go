@@ -38,7 +38,7 @@ func (l *Lessor) Promote(now, gracePeriod time.Duration) {
 		if i >= maxExpiriesPerSecond {
 			all[i].fireAt = max(all[i].fireAt, saturatingAdd(all[i-maxExpiriesPerSecond].fireAt, time.Second))
 		}
-		l.schedule(all[i].lease, all[i].fireAt)
+		l.schedule(all[i].lease, all[i].fireAt, Terms{})
 	}
 }
 
@@ -57,6 +57,7 @@ func (l *Lessor) Demote() {
 		}
 		return a.lease < b.lease
 	})
+	l.wallQueue = l.queue.Clone()
 }
 
 // Primary reports whether this member's clock decides when leases expire.
@@ -69,9 +70,14 @@ func (l *Lessor) Deadline(id kv.LeaseID) (time.Duration, bool) {
 	return t.deadline, ok
 }
 
-// schedule makes lease id expire at deadline.
-func (l *Lessor) schedule(id kv.LeaseID, deadline time.Duration) {
-	l.setTimer(id, timer{deadline: deadline, fireAt: deadline})
+// schedule makes lease id expire at deadline, or at the deadline on the wall clock that follows from terms.
+func (l *Lessor) schedule(id kv.LeaseID, deadline time.Duration, terms Terms) {
+	t := timer{deadline: deadline, fireAt: deadline}
+	// A deadline after the year 2262 is out of range, and left to the TTL.
+	if at := saturatingAdd(time.Duration(terms.RenewedAt), terms.TTL.Duration()); terms.RenewedAt != 0 && at != Never {
+		t.wallDeadline = at
+	}
+	l.setTimer(id, t)
 }
 
 // setTimer replaces the expiry timer of lease id with t, and updates the expiry queue.
@@ -79,6 +85,9 @@ func (l *Lessor) setTimer(id kv.LeaseID, t timer) {
 	l.unschedule(id)
 	l.timers.Set(id, t)
 	l.queue.Set(queueItem{t.fireAt, id}, struct{}{})
+	if t.wallDeadline != 0 {
+		l.wallQueue.Set(queueItem{t.wallDeadline, id}, struct{}{})
+	}
 }
 
 // unschedule removes the expiry timer of lease id, if it has one.
@@ -86,6 +95,7 @@ func (l *Lessor) unschedule(id kv.LeaseID) {
 	if t, ok := l.timers.Get(id); ok {
 		l.timers.Delete(id)
 		l.queue.Delete(queueItem{t.fireAt, id})
+		l.wallQueue.Delete(queueItem{t.wallDeadline, id})
 	}
 }
 
@@ -100,9 +110,13 @@ func (l *Lessor) Renew(now time.Duration, id kv.LeaseID) (kv.TTL, error) {
 		return 0, ErrExpired
 	}
 
-	ttl := l.TTL(id)
-	l.schedule(id, l.config.Rules.RenewalDeadline(now, ttl))
-	return ttl, nil
+	// The timer moves at once, because the old deadline may pass before the renewal's checkpoint is applied.
+	terms := l.Terms(id)
+	if terms.RenewedAt != 0 {
+		terms.RenewedAt = kv.WallTime(l.epoch + now)
+	}
+	l.schedule(id, l.config.Rules.RenewalDeadline(now, terms.TTL), terms)
+	return terms.TTL, nil
 }
 
 // Remaining returns the remaining time of a lease in whole seconds, rounded towards zero.
@@ -113,7 +127,7 @@ func (l *Lessor) Remaining(now time.Duration, id kv.LeaseID) (kv.TTL, error) {
 	if err != nil {
 		return 0, err
 	}
-	return kv.TTL((t.deadline - now) / time.Second), nil
+	return kv.TTL((l.endOf(t) - now) / time.Second), nil
 }
 
 // timer returns the expiry timer of lease id, or kv.ErrNotLeader or kv.ErrLeaseNotFound.
@@ -134,7 +148,7 @@ func (l *Lessor) List() []kv.LeaseID {
 	all := make([]queueItem, 0, l.leases.Len())
 	for id := range l.leases.All() {
 		t, _ := l.timers.Get(id)
-		all = append(all, queueItem{t.deadline, id})
+		all = append(all, queueItem{l.endOf(t), id})
 	}
 	sortByFireTime(all)
 

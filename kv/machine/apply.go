@@ -7,12 +7,16 @@ import (
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/auth"
+	"github.com/castaway-kv/castaway/kv/lease"
 	"github.com/castaway-kv/castaway/kv/mvcc"
 )
 
 // Authorize returns an error if caller isn't currently allowed to make request r; see auth.State.Authorize. Call it
 // right before applying a client's request.
 func (m *Machine) Authorize(caller auth.Caller, r kv.Request) error {
+	if timed, isTimed := r.(kv.TimedRequest); isTimed {
+		r = timed.Request
+	}
 	return m.auth.Authorize(caller, r, m.leases)
 }
 
@@ -39,7 +43,9 @@ func (m *Machine) ApplyWithin(now time.Duration, r kv.Request, budget *mvcc.Budg
 
 	switch r := r.(type) {
 	case kv.LeaseGrantRequest:
-		return m.grant(now, r)
+		return m.grant(now, r, 0)
+	case kv.TimedRequest:
+		return m.applyTimed(now, r, budget)
 	case kv.LeaseRevokeRequest:
 		return m.revoke(r, budget)
 	case kv.LeaseKeepAliveRequest:
@@ -115,12 +121,37 @@ func (m *Machine) publish(prevRevision kv.Revision) {
 	for i := range events {
 		m.leases.Observe(&events[i])
 	}
+	// A lease can lose one key and gain another in the same revision, so this needs a second pass.
+	for i := range events {
+		if before := events[i].Prev; before != nil && before.Lease != 0 {
+			m.leases.EndIfUnused(before.Lease)
+		}
+	}
 	m.watches.Notify(events)
 }
 
-// grant creates the lease that r requests, and responds with the TTL that was granted.
-func (m *Machine) grant(now time.Duration, r kv.LeaseGrantRequest) (kv.Response, error) {
-	ttl, err := m.leases.Grant(now, r.ID, r.TTL)
+// applyTimed applies a request together with its leases.
+func (m *Machine) applyTimed(now time.Duration, r kv.TimedRequest, budget *mvcc.Budget) (kv.Response, error) {
+	if grant, isGrant := r.Request.(kv.LeaseGrantRequest); isGrant {
+		if err := m.admit(now, grant); err != nil {
+			return nil, err
+		}
+		return m.grant(now, grant, r.Time)
+	}
+
+	for _, grant := range r.Leases {
+		terms := lease.Terms{TTL: grant.TTL, RenewedAt: r.Time, IsImplicit: true}
+		if _, err := m.leases.GrantWith(now, grant.ID, terms); err != nil {
+			return nil, err
+		}
+		defer m.leases.EndIfUnused(grant.ID) // the request may fail, or take another branch
+	}
+	return m.ApplyWithin(now, r.Request, budget)
+}
+
+// grant creates the lease that r requests, and responds with the TTL that was granted. at is as in kv.TimedRequest.
+func (m *Machine) grant(now time.Duration, r kv.LeaseGrantRequest, at kv.WallTime) (kv.Response, error) {
+	ttl, err := m.leases.GrantWith(now, r.ID, lease.Terms{TTL: r.TTL, RenewedAt: at})
 	if err != nil {
 		return nil, err
 	}

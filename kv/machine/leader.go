@@ -15,10 +15,6 @@ const retryInterval = 3 * time.Second
 // once all entries from earlier terms have been applied. It resets every lease to its TTL plus gracePeriod.
 func (m *Machine) Promote(now, gracePeriod time.Duration) { m.leases.Promote(now, gracePeriod) }
 
-// Resume shortens each lease to the time that it has left according to the wall clock. Call it after Promote when a
-// single node restarts. See [lease.Lessor.Resume].
-func (m *Machine) Resume(now time.Duration, wall kv.WallTime) { m.leases.Resume(now, wall) }
-
 // Demote tells the machine that its member is no longer the leader and should stop expiring leases.
 func (m *Machine) Demote() { m.leases.Demote() }
 

@@ -82,7 +82,7 @@ func New(config Config) *Machine {
 // Store returns the machine's MVCC key-value store. The caller must not modify it.
 func (m *Machine) Store() *mvcc.Store { return m.store }
 
-// Leases returns the lessor, which tracks the machine's leases. The caller must not modify it.
+// Leases returns the lessor, which tracks the machine's leases. The caller must not add or remove leases or keys.
 func (m *Machine) Leases() *lease.Lessor { return m.leases }
 
 // Watches returns the watch hub, which is notified of every change that Apply makes.

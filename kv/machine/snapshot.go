@@ -1,6 +1,7 @@
 package machine
 
 import (
+	"bytes"
 	"io"
 	"iter"
 	"math"
@@ -17,39 +18,50 @@ import (
 // A snapshot consists of two streams of blocks (see package blocks). The second one is that
 // of the store. The first one contains
 //
-//	history setting        only in version 3, which is for backups
+//	history setting        from version 3 on, which is for backups; may be empty in version 4
 //	leases · id ttl …      by ID, as uint64; the store contains their keys
 //	alarms · member kind … in order
 //	user · state of the user's machine
 //	users and roles        see auth.State.Save; absent if there have never been any
 //
-// Each list begins with its length. If a lease has a checkpoint, 0 and that time precede its ID, which is never 0.
+// Each list begins with its length. If a lease has a deadline, 0 and the time of its last renewal precede its ID, which
+// is never 0. In version 4, each lease ends with 1 if it is implicit, and otherwise with 0. A snapshot has the lowest
+// version that can hold its state.
 const (
 	snapshotKind    = "castaway machine"
 	snapshotVersion = 2
 	backupVersion   = 3
+	implicitVersion = 4
 )
 
 // Save writes the replicated state in the format that Restore reads: the keys and their history, leases, alarms, users,
 // roles, and the user-defined state machine. To keep using the machine while saving, save a Clone instead. Save only
 // fails if w does.
 func (m *Machine) Save(w io.Writer) error {
-	var b *blocks.Writer
-	if m.HistorySetting == "" {
-		b = blocks.NewWriter(w, snapshotKind, snapshotVersion)
-	} else {
-		b = blocks.NewWriter(w, snapshotKind, backupVersion)
-		b.Text(m.HistorySetting)
+	_, err := m.SaveIndexed(w)
+	return err
+}
+
+// SaveIndexed is like Save, and also returns the index that Salvage needs.
+func (m *Machine) SaveIndexed(w io.Writer) (index []uint64, err error) {
+	version := byte(snapshotVersion)
+	if m.HistorySetting != "" {
+		version = backupVersion
+	}
+	for id := range m.leases.All() {
+		if m.leases.Terms(id).IsImplicit {
+			version = implicitVersion
+			break
+		}
 	}
 
+	b := blocks.NewWriter(w, snapshotKind, version)
+	if version >= backupVersion {
+		b.Text(m.HistorySetting)
+	}
 	b.Uvarint(uint64(m.leases.Len()))
-	for id, ttl := range m.leases.All() {
-		if at := m.leases.RenewedAt(id); at != 0 {
-			b.Uvarint(0)
-			b.Uvarint(uint64(at))
-		}
-		b.Uvarint(uint64(id))
-		b.Uvarint(uint64(ttl))
+	for id := range m.leases.All() {
+		saveLease(b, id, m.leases.Terms(id), version)
 	}
 
 	b.Uvarint(uint64(len(m.alarms)))
@@ -63,10 +75,25 @@ func (m *Machine) Save(w io.Writer) error {
 		m.auth.Save(b)
 	}
 	if err := b.Close(); err != nil {
-		return err
+		return nil, err
 	}
 
-	return m.store.Save(w)
+	return m.store.SaveIndexed(w)
+}
+
+func saveLease(b *blocks.Writer, id kv.LeaseID, terms lease.Terms, version byte) {
+	if terms.RenewedAt != 0 {
+		b.Uvarint(0)
+		b.Uvarint(uint64(terms.RenewedAt))
+	}
+	b.Uvarint(uint64(id))
+	b.Uvarint(uint64(terms.TTL))
+
+	if terms.IsImplicit {
+		b.Uvarint(1)
+	} else if version == implicitVersion {
+		b.Uvarint(0)
+	}
 }
 
 // Restore replaces the machine's state with a snapshot written by Save, without reading past the end of the snapshot.
@@ -111,6 +138,16 @@ func LoadExport(config Config, file io.Reader) (*Machine, error) {
 		return nil, say.Errorf("snapshot: %w: more data follows its end", mvcc.ErrDamaged)
 	}
 	return m, nil
+}
+
+// Salvage reads what is intact of a damaged snapshot, with the help of its index, which may be nil. It returns a machine
+// without keys, and the puts and deletions to apply to that. Leases can be missing, and so can all users and roles.
+func Salvage(config Config, snapshot []byte, index []uint64) (*Machine, []kv.Request) {
+	m, rest := New(config), bytes.NewReader(snapshot)
+	if m.restoreMetadata(rest) != nil {
+		m.auth = auth.State{} // a part of them could grant more than the whole
+	}
+	return m, mvcc.Salvage(rest, snapshot, index)
 }
 
 // Assemble builds a machine from a store, leases, and users, taking ownership of the store. It fails if a lease can't
@@ -182,10 +219,10 @@ func (m *Machine) Adopt(n *Machine) {
 
 // restoreMetadata reads the first part of a snapshot: everything but the store.
 func (m *Machine) restoreMetadata(r io.Reader) error {
-	b := blocks.NewReader(r, snapshotKind, snapshotVersion, backupVersion)
-	if b.Version == backupVersion {
+	b := blocks.NewReader(r, snapshotKind, snapshotVersion, backupVersion, implicitVersion)
+	if b.Version >= backupVersion {
 		const maxSettingBytes = 1 << 10
-		if m.HistorySetting = b.Text(maxSettingBytes); m.HistorySetting == "" {
+		if m.HistorySetting = b.Text(maxSettingBytes); m.HistorySetting == "" && b.Version == backupVersion {
 			b.Fail("an empty history setting")
 		}
 	}
@@ -239,24 +276,23 @@ func (m *Machine) restoreUser(b *blocks.Reader) {
 
 // restoreLease reads one lease from a snapshot and grants it. It records errors in b.
 func (m *Machine) restoreLease(b *blocks.Reader) {
-	var renewedAt kv.WallTime
+	var terms lease.Terms
 	id := kv.LeaseID(b.Uvarint(math.MaxUint64))
 	if id == 0 {
-		renewedAt = kv.WallTime(b.Uvarint(math.MaxUint64))
+		terms.RenewedAt = kv.WallTime(b.Uvarint(math.MaxUint64))
 		id = kv.LeaseID(b.Uvarint(math.MaxUint64))
-		if renewedAt == 0 { // Save omits it, so that equal states have equal snapshots
+		if terms.RenewedAt == 0 { // Save omits it, so that equal states have equal snapshots
 			b.Fail("the lease %v has a checkpoint without a time", id)
 		}
 	}
-	ttl := kv.TTL(b.Uvarint(uint64(kv.MaxTTL)))
+	terms.TTL = kv.TTL(b.Uvarint(uint64(kv.MaxTTL)))
+	terms.IsImplicit = b.Version == implicitVersion && b.Uvarint(1) == 1
 	if b.Err() != nil {
 		return
 	}
 
 	// The time 0 is not used: a machine that is being restored does not lead, and so sets no expiry timers.
-	if _, err := m.leases.Grant(0, id, ttl); err != nil {
-		b.Fail("the lease %v of %d seconds: %v", id, ttl, err)
-		return
+	if _, err := m.leases.GrantWith(0, id, terms); err != nil {
+		b.Fail("the lease %v of %d seconds: %v", id, terms.TTL, err)
 	}
-	m.leases.Checkpoint(kv.LeaseCheckpointRequest{ID: id, Time: renewedAt})
 }

@@ -2,6 +2,7 @@ package mvcc
 
 import (
 	"math"
+	"slices"
 
 	"github.com/castaway-kv/castaway/kv"
 )
@@ -22,14 +23,22 @@ func (s *Store) compact(r kv.Revision) error {
 	s.size -= after - before
 	s.compacted = r
 	s.superseded = superseded // changes at r that their own transaction overwrote; watches no longer see them
+
+	s.deletionBytes = 0
+	for v := range s.changes(r) {
+		if v.mod > r {
+			break
+		}
+		s.deletionBytes += v.deletionBytes()
+	}
 	return nil
 }
 
-// CompactableBytes returns by how much a compaction at revision r would reduce Size.
+// CompactableBytes returns by how much a compaction at revision r would reduce Size less DeletionBytes.
 func (s *Store) CompactableBytes(r kv.Revision) int64 {
 	trial := *s          // compact changes nothing that the copy shares
 	_ = trial.compact(r) // a compaction that fails frees nothing
-	return s.size - trial.size
+	return (s.size - s.deletionBytes) - (trial.size - trial.deletionBytes)
 }
 
 // compactAndReclaim compacts at revision r, and frees the memory at once.
@@ -46,32 +55,41 @@ func (s *Store) BumpRevision(n kv.Revision) error {
 	return s.compactAndReclaim(s.revision)
 }
 
-// Follow raises all of the store's revisions by the same amount, so that it can replace a store that has reached the
-// revision last. No key has one of that store's revisions afterward, and its watchers find their history compacted.
+// Follow renumbers the store's revisions, so that it can replace a store that has reached the revision last. No key has
+// one of that store's revisions afterward, and its watchers find their history compacted. The revisions keep their
+// order, and the history stays readable, but the gaps before it are closed. They may span an earlier jump, which would
+// otherwise be added to this one.
+//
 // The store must never have been cloned, and must have no memory to reclaim, because it is changed in place.
 func (s *Store) Follow(last kv.Revision) {
-	s.compacted = max(s.compacted, 1)
-	first := s.compacted
+	// These are all the revisions that occur up to the beginning of the history.
+	oldest := max(s.compacted, 1)
+	early := []kv.Revision{oldest}
 	for head := range s.index.scan(kv.Prefix("")) {
-		for v := head; v != nil; v = v.older {
-			if v.live() {
-				first = min(first, v.create)
-			}
+		if v := head.liveAt(oldest); v != nil {
+			early = append(early, v.create, v.mod)
 		}
 	}
+	slices.Sort(early)
+	early = slices.Compact(early)
 
-	// A watcher that is up to date needs last+1, so that revision must be gone too.
-	shift := max(0, last+2-first)
-	s.revision += shift
-	s.compacted += shift
+	renumber := func(r *kv.Revision) {
+		rank, _ := slices.BinarySearch(early, min(*r, oldest))
+		// A watcher that is up to date needs last+1, so that revision must be gone too.
+		*r = last + 2 + kv.Revision(rank) + max(0, *r-oldest)
+	}
+
+	s.compacted = oldest
+	renumber(&s.revision)
+	renumber(&s.compacted)
 	s.reclaimed = s.compacted
 	treeOf(&s.index).Ascend(func(c treeItem) bool {
-		c.lastMod += shift
+		renumber(&c.lastMod)
 		for _, v := range c.heads {
 			for ; v != nil; v = v.older {
-				v.mod += shift
+				renumber(&v.mod)
 				if v.live() {
-					v.create += shift
+					renumber(&v.create)
 				}
 			}
 		}

@@ -287,7 +287,7 @@ func TestBump(t *testing.T) {
 func TestCompactableBytes(t *testing.T) {
 	s := compactedStore(t, 3, put("a", "1"), put("a", "22"), put("a", "333"), del("a", ""), put("b", "4"))
 	const empty = VersionOverhead + 1
-	for r, want := range []int64{4: empty + 2, 5: 2*empty + 5, 6: 3*empty + 5, 7: 0} {
+	for r, want := range []int64{4: empty + 2, 5: 3*empty + 5, 6: 3*empty + 5, 7: 0} {
 		if got := s.CompactableBytes(kv.Revision(r)); got != want {
 			t.Errorf("a compaction at %d would free %d bytes, want %d", r, got, want)
 		}

@@ -128,7 +128,8 @@ func (s *Store) checkVersions() error {
 			puts := kv.Revision(v.number)
 			badLink := v.older != nil && (v.older.mod > v.mod || v.older.key != v.key)
 			badFirstPut := puts == 1 && v.create != v.mod
-			badCreate := puts > 0 && (v.create < 2 || v.create+puts-1 > v.mod || badFirstPut)
+			hasTooManyPuts := v.isRenumbered() && v.create >= s.compacted
+			badCreate := puts > 0 && (v.create < 2 || hasTooManyPuts || badFirstPut)
 			switch {
 			case v.mod > s.revision, badLink, badCreate:
 				return fmt.Errorf("the version %+v is impossible", v.keyValue())

@@ -2,6 +2,7 @@ package mvcc
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"maps"
 	"math"
@@ -225,16 +226,32 @@ func TestFollow(t *testing.T) {
 		}
 
 		shift := raised.Revision() - s.Revision()
+		if loaded, err := Restore(bytes.NewReader(save(t, raised))); err != nil || loaded.Hash() != raised.Hash() {
+			t.Fatalf("the saved store is another one (%v)", err)
+		}
+
+		renumbered := map[kv.Revision]kv.Revision{}
 		for revision := max(1, s.Compacted()); revision <= s.Revision(); revision++ {
 			want, _ := s.Range(kv.RangeRequest{Span: kv.Prefix(""), Revision: revision})
-			for i := range want.KVs {
-				want.KVs[i].CreateRevision += shift
-				want.KVs[i].ModRevision += shift
-			}
 			got, err := raised.Range(kv.RangeRequest{Span: kv.Prefix(""), Revision: revision + shift})
-			isReused := slices.ContainsFunc(got.KVs, func(pair kv.KeyValue) bool { return pair.CreateRevision <= last })
-			if err != nil || isReused || got.Count != want.Count || !slices.Equal(got.KVs, want.KVs) {
+			renumbered[revision] = revision + shift
+			for i := range min(len(want.KVs), len(got.KVs)) {
+				pair := &want.KVs[i]
+				pair.CreateRevision = cmp.Or(renumbered[pair.CreateRevision], got.KVs[i].CreateRevision)
+				pair.ModRevision = cmp.Or(renumbered[pair.ModRevision], got.KVs[i].ModRevision)
+				old, _ := s.Range(kv.RangeRequest{Key: pair.Key, Revision: revision})
+				renumbered[old.KVs[0].CreateRevision] = pair.CreateRevision
+				renumbered[old.KVs[0].ModRevision] = pair.ModRevision
+			}
+			if err != nil || got.Count != want.Count || !slices.Equal(got.KVs, want.KVs) {
 				t.Fatalf("at revision %d: %v (%v), want %v", revision, got, err, want)
+			}
+		}
+
+		// The revisions keep their order, and leave no gaps.
+		for i, old := range slices.Sorted(maps.Keys(renumbered)) {
+			if want := last + 2 + kv.Revision(i); renumbered[old] != want {
+				t.Fatalf("revision %d becomes %d, want %d", old, renumbered[old], want)
 			}
 		}
 	})

@@ -24,9 +24,13 @@ import (
 // Each of the three lists ends with tagEnd. In the first two, "sub · number" precedes an element whose sub-revision
 // is not 0. The other fields of a change after the compacted revision are derived from earlier changes. So equal
 // stores have equal snapshots, and there is little redundancy that could be inconsistent.
+//
+// Version 2 has the same contents. It is used if a key has had more puts than its revisions would allow, as it can after
+// Follow, because releases that know only version 1 would call such a snapshot damaged.
 const (
-	snapshotKind    = "castaway store"
-	snapshotVersion = 1
+	snapshotKind      = "castaway store"
+	snapshotVersion   = 1
+	renumberedVersion = 2
 )
 
 // These tags identify the type of each record in a snapshot of the store.
@@ -49,14 +53,28 @@ var ErrUnknownVersion = blocks.ErrUnknownVersion
 // Save writes the store, with all revisions that are kept, in the format of Restore. To
 // continue using the store at the same time, save a Clone. Save only returns errors of w.
 func (s *Store) Save(w io.Writer) error {
-	b := blocks.NewWriter(w, snapshotKind, snapshotVersion)
+	_, err := s.SaveIndexed(w)
+	return err
+}
+
+// SaveIndexed is like Save, and also returns the index that Salvage needs.
+func (s *Store) SaveIndexed(w io.Writer) (index []uint64, err error) {
+	version := byte(snapshotVersion)
+	for newest := range s.index.scan(kv.Prefix("")) {
+		if v := newest.liveAt(s.compacted); v != nil && v.isRenumbered() {
+			version = renumberedVersion
+		}
+	}
+
+	b := blocks.NewWriter(w, snapshotKind, version)
 	b.Uvarint(uint64(s.revision))
 	// compacted is -1 if there was no compaction, and the offset keeps it from being negative.
 	b.Uvarint(uint64(s.compacted + 1))
 	s.saveBeforeCompaction(b)
 	s.saveAtCompaction(b)
 	s.saveAfterCompaction(b)
-	return b.Close()
+	err = b.Close()
+	return b.Index(), err
 }
 
 // saveBeforeCompaction writes the snapshot section with the surviving versions older than the compacted revision.
@@ -82,6 +100,7 @@ func (s *Store) saveAtCompaction(b *blocks.Writer) {
 func (s *Store) saveAfterCompaction(b *blocks.Writer) {
 	revision := s.compacted
 	for v := range s.changes(s.compacted + 1) {
+		b.Mark()
 		if v.mod > revision {
 			b.Uvarint(tagNextRevision)
 			revision = v.mod
@@ -102,6 +121,7 @@ func (s *Store) saveAfterCompaction(b *blocks.Writer) {
 
 // saveKept writes v, a version that survived compaction, with all its metadata, which can't be derived from history.
 func saveKept(b *blocks.Writer, v *version) {
+	b.Mark()
 	if v.sub != 0 {
 		b.Uvarint(tagSubRevision)
 		b.Uvarint(uint64(v.sub))
@@ -124,7 +144,7 @@ func saveKept(b *blocks.Writer, v *version) {
 // Restore reads a store that Save wrote, without reading past its end. If the snapshot is damaged or
 // incomplete, the error wraps ErrDamaged. It can also wrap ErrUnknownVersion or an error of r.
 func Restore(r io.Reader) (*Store, error) {
-	b := blocks.NewReader(r, snapshotKind, snapshotVersion)
+	b := blocks.NewReader(r, snapshotKind, snapshotVersion, renumberedVersion)
 	l := loader{Reader: b, store: New()}
 	l.load()
 	if err := b.Close(); err != nil {
@@ -187,7 +207,7 @@ func (l *loader) readKeptVersion(key string, sub int64) *version {
 		key: key, value: l.readString(), create: l.readRevision(), mod: l.readRevision(),
 		number: int64(l.readRevision()), lease: l.readLeaseID(), sub: sub,
 	}
-	if !v.plausible() {
+	if !v.plausible() || (v.isRenumbered() && l.Version == snapshotVersion) {
 		l.Fail("version %d of the key %q, created at revision %d and changed at %d", v.number, v.key, v.create, v.mod)
 	}
 	return v
@@ -212,6 +232,7 @@ func (l *loader) loadAtCompaction() {
 			l.Fail("the key %q a second time", v.key)
 		case l.add(v):
 			l.store.log.append(v)
+			l.store.deletionBytes += v.deletionBytes()
 		}
 	}
 }

@@ -190,7 +190,7 @@ func encodeFields(t testing.TB, fields []any) []byte {
 
 func TestSnapshotOfAnotherVersion(t *testing.T) {
 	saved := save(t, New())
-	saved[len(snapshotKind)+1]++
+	saved[len(snapshotKind)+1] = renumberedVersion + 1
 	if _, err := Restore(bytes.NewReader(saved)); !errors.Is(err, ErrUnknownVersion) || errors.Is(err, ErrDamaged) {
 		t.Error(err)
 	}

@@ -27,6 +27,8 @@ type Store struct {
 	rewrite *rewrite
 	// size is the approximate size of all versions that are not compacted, in bytes.
 	size int64
+	// deletionBytes is the part of size that the deletions at the compacted revision take.
+	deletionBytes int64
 }
 
 // neverCompacted is the compacted revision of a store without a compaction, as in etcd.
@@ -47,6 +49,10 @@ func (s *Store) Compacted() kv.Revision { return s.compacted }
 // Size returns the approximate size of the store in bytes. It is the sum over all versions
 // that are kept, and the same on every member. Quotas refer to it.
 func (s *Store) Size() int64 { return s.size }
+
+// DeletionBytes returns how much of Size the deletions at the compacted revision take. They are kept for watchers, and
+// only a compaction after another write can discard them.
+func (s *Store) DeletionBytes() int64 { return s.deletionBytes }
 
 // Changes returns the number of puts and deletions in the store's history. It may include some that are compacted.
 func (s *Store) Changes() int64 { return int64(s.log.len()) }

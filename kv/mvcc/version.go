@@ -25,12 +25,14 @@ func (v *version) live() bool { return v != nil && v.number > 0 }
 // maxSubRevision bounds the sub-revisions that are read from files.
 const maxSubRevision = 1 << 40
 
-// plausible reports whether some sequence of puts can produce v's revisions and version number.
+// plausible reports whether v's revisions and version number can belong together.
 func (v *version) plausible() bool {
-	maxPuts := int64(v.mod-v.create) + 1                 // one per revision
 	validRevisions := 2 <= v.create && v.create <= v.mod // revision 1 is the empty store
-	return validRevisions && 1 <= v.number && v.number <= maxPuts && (v.create == v.mod) == (v.number == 1)
+	return validRevisions && 1 <= v.number && (v.create == v.mod) == (v.number == 1)
 }
+
+// isRenumbered reports whether v's key has had more puts than revisions. Only Follow can cause that, by closing gaps.
+func (v *version) isRenumbered() bool { return v.number > int64(v.mod-v.create)+1 }
 
 // liveAt returns the version in v's chain that is visible at revision, or nil if the key did not exist then.
 func (v *version) liveAt(revision kv.Revision) *version {
@@ -65,11 +67,16 @@ func (v *version) garbage() (bytes int64) {
 	if v.older.live() {
 		bytes = v.older.size()
 	}
-	if !v.live() {
-		bytes += v.size()
-	}
-	return bytes
+	return bytes + v.deletionBytes()
 }
 
 // size returns the version's contribution to the size of the store.
 func (v *version) size() int64 { return int64(len(v.key) + len(v.value) + VersionOverhead) }
+
+// deletionBytes returns the size of a tombstone, or 0 for a value.
+func (v *version) deletionBytes() int64 {
+	if v.live() {
+		return 0
+	}
+	return v.size()
+}

@@ -18,6 +18,7 @@ import (
 	"github.com/castaway-kv/castaway/server/etcddb"
 	"github.com/castaway-kv/castaway/server/internal/metrics"
 	"github.com/castaway-kv/castaway/server/internal/socket"
+	"github.com/castaway-kv/castaway/server/standalone"
 )
 
 // fixture is a Server on an in-memory node, with a client for each service.
@@ -38,7 +39,7 @@ type fixture struct {
 // decorates the backend.
 func withServer(t *testing.T, config Config, test func(*fixture), wrap ...func(backend.Backend) backend.Backend) {
 	synctest.Test(t, func(t *testing.T) {
-		node := must(server.Open(server.Config{Compaction: server.Compaction{KeepAll: true}}))
+		node := (*server.Node)(must(standalone.Open(standalone.Config{EtcdSchedule: true})))
 		backend := backend.Of(node)
 		for _, w := range wrap {
 			backend = w(backend)

@@ -3,6 +3,8 @@ package core
 import (
 	"math"
 	"time"
+
+	"github.com/castaway-kv/castaway/kv"
 )
 
 // Never is the delay of a timer that isn't running.
@@ -20,30 +22,27 @@ type clock struct {
 	// lease is the time for leases. It stands still during a stall, because clients can't renew their leases then, and
 	// never runs fast, so no lease expires early.
 	//
-	// With Config.KeepDeadlines, stalls count. So does the time that only the wall clock shows, as when a laptop
-	// sleeps.
+	// With Config.KeepDeadlines, stalls count.
 	lease time.Duration
-	// wallElapsed is how far the wall clock has moved forward since start.
-	wallElapsed time.Duration
 }
 
 func (c *Core) readClock() {
 	k := &c.clock
-	wall := c.config.Now()
-	step := max(0, wall.Sub(k.start)-k.now)
+	k.wall = c.config.Now()
+	step := max(0, k.wall.Sub(k.start)-k.now)
 	k.now += step
 
-	switch {
-	case c.config.KeepDeadlines:
-		k.wallElapsed += max(0, wall.Round(0).Sub(k.wall)) // Round drops the monotonic reading
-		k.lease = max(k.now, k.wallElapsed)
-	case c.hasLeases():
-		k.lease += min(step, maxClockStep)
-	default:
-		k.lease += step
+	if c.hasLeases() && !c.config.KeepDeadlines {
+		step = min(step, maxClockStep)
 	}
-	k.wall = wall
+	k.lease += step
+	if c.machine != nil {
+		c.machine.Leases().SetWallClock(k.lease, k.wallTime())
+	}
 }
+
+// wallTime returns the reading of the wall clock for leases, for which 0 would mean that it's unknown.
+func (k *clock) wallTime() kv.WallTime { return kv.WallTime(max(1, k.wall.UnixNano())) }
 
 // untilWake returns the time until the node has something to do without another input.
 func (c *Core) untilWake() time.Duration {

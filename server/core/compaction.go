@@ -44,11 +44,11 @@ func (c Compaction) Validate() error {
 	return nil
 }
 
-// isMaintenance reports whether a request is of a kind that the compactor sends to make space. Such a request must not
-// wait for a compaction, or the compactor would wait for itself.
+// isMaintenance reports whether a request is a renewal, or of a kind that the compactor sends to make space. Such a
+// request must not wait for a compaction, or a lease could expire, or the compactor would wait for itself.
 func isMaintenance(request kv.Request) bool {
 	switch request.(type) {
-	case kv.CompactRequest, kv.AlarmRequest:
+	case kv.CompactRequest, kv.AlarmRequest, kv.LeaseKeepAliveRequest:
 		return true
 	}
 	return false
@@ -105,6 +105,9 @@ func (c *Core) oldestRetained() kv.Revision { return c.oldestWithin(c.history.Ag
 // oldestWithin returns the first revision of the history that goes back by age or, if that is 0, by
 // Compaction.Revisions.
 func (c *Core) oldestWithin(age time.Duration) kv.Revision {
+	if c.history.KeepAll {
+		return 0
+	}
 	if age > 0 {
 		return c.ages.revisionAt(c.clock.wall.Add(-age))
 	}
@@ -143,7 +146,7 @@ func (c *Core) optionalHistory(retained kv.Revision, growth int64) optionalHisto
 	store := c.machine.Store()
 	h := optionalHistory{store: store, oldest: max(0, store.Compacted()), retained: retained, room: math.MaxInt64}
 	h.bytes = store.CompactableBytes(retained)
-	h.required = c.machine.Size() - h.bytes
+	h.required = quotaSize(c.machine) - h.bytes
 	if c.config.Limits.Quota >= 0 {
 		h.room = c.config.Limits.Quota - h.required - growth
 	}

@@ -18,14 +18,16 @@ type Config struct {
 	AllowUnlocked   bool
 	Ballast         bool
 	ElectionTimeout time.Duration
-	KeepDeadlines   bool
 	RequestTimeout  time.Duration
 	Limits          Limits
 	Compaction      Compaction
 
+	// KeepDeadlines gives the leases that this node grants a deadline on the wall clock. A node respects the deadlines
+	// of other leases either way.
+	KeepDeadlines bool
 	// EtcdSchedule keeps all the history that etcd would keep with the same Compaction, unless space is short. etcd
 	// compacts only at intervals, and its clients rely on the history in between. It also makes KeepAll the
-	// default.
+	// default, and exceeding the quota raises etcd's alarm NOSPACE.
 	EtcdSchedule bool
 	// InOrder makes writes, Defragment, Reclaim, and Import take effect in the order of their calls. Otherwise, a write
 	// that has to wait lets later ones pass.

@@ -47,7 +47,6 @@ type Core struct {
 	expiryIndex raft.Index
 
 	disk      diskSpace
-	alarm     ownAlarm
 	snapshot  snapshotState
 	history   retention
 	compactor compactor
@@ -170,7 +169,9 @@ func (c *Core) Wake() {
 func (c *Core) advance() {
 	if c.machine != nil && !c.IsStopping() {
 		c.applyDurable()
-		c.revokeExpired()
+		if c.nextExpiry() <= c.clock.lease {
+			c.revokeExpired()
+		}
 		c.noteSnapshotProgress()
 	}
 
@@ -243,7 +244,7 @@ func (c *Core) closeWhenIdle() {
 				_ = saveAges() // the older file is still true
 			}
 			if history.isUnsaved {
-				_ = storage.WriteOptional(historyFile, []byte(history.Encode())) // the operator has been warned
+				_ = storage.WriteOptional(historyFile, []byte(history.saved)) // the operator has been warned
 			}
 			return ignoreRefusal(mark())
 		}

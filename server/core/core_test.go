@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/castaway-kv/castaway/kv"
-	"github.com/castaway-kv/castaway/server/internal/files"
 )
 
 func open(t *testing.T, config Config) *host {
@@ -58,17 +57,22 @@ func TestGroupCommit(t *testing.T) {
 	}
 }
 
+// raiseAlarm starts to raise the alarm NOSPACE.
+func (h *host) raiseAlarm() {
+	h.submit(kv.AlarmRequest{Action: kv.RaiseAlarm, Alarm: kv.NoSpace}, func(kv.Response, error) {})
+}
+
 // Behind the alarm, the put would fail. So it waits, and disarms that.
 func TestNoWriteEntersBehindAnAlarm(t *testing.T) {
 	h := open(t, Config{})
-	h.abortSnapshot(files.ErrAborted)
+	h.raiseAlarm()
 	h.do(kv.PutRequest{Key: "k"})
 }
 
 // A write that is canceled while it waits never takes effect, and gets no reply.
 func TestCancel(t *testing.T) {
 	h := open(t, Config{})
-	h.abortSnapshot(files.ErrAborted)
+	h.raiseAlarm()
 	h.submit(kv.PutRequest{Key: "canceled"}, nil)
 	h.Cancel(h.lastID)
 	delete(h.pending, h.lastID)
@@ -126,13 +130,14 @@ func TestHoldsAreLimitedInNumber(t *testing.T) {
 func TestExpiringLeasesBlockNobody(t *testing.T) {
 	h := open(t, Config{KeepDeadlines: true})
 	for range 100 {
-		h.do(kv.LeaseGrantRequest{TTL: 2})
+		lease := h.do(kv.LeaseGrantRequest{TTL: 2}).(kv.LeaseGrantResponse).ID
+		h.do(kv.PutRequest{Key: lease.String(), Lease: lease})
 		h.now = h.now.Add(10 * time.Millisecond)
 	}
 	h.sleep(time.Second)
 
 	isAnswered := false
-	h.submit(kv.Get("k"), func(kv.Response, error) { isAnswered = true })
+	h.submit(kv.RangeRequest{Span: kv.Prefix("")}, func(kv.Response, error) { isAnswered = true })
 	if isAnswered {
 		t.Fatal("the read has overtaken a revocation")
 	}

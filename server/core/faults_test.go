@@ -37,7 +37,11 @@ type trial struct {
 func newTrial(t testingT, config Config) *trial {
 	config.InOrder, config.SnapshotBytes = true, 2000
 	r := &trial{host: newHost(t, config), seen: map[string]int{}, refused: map[int]bool{}}
-	r.onEvent = func(e kv.Event) { r.see(e.KV) }
+	r.onWatch = func(response watch.Response) {
+		for _, e := range response.Events {
+			r.see(e.KV)
+		}
+	}
 	return r
 }
 
@@ -125,12 +129,9 @@ func (r *trial) restart() {
 	r.start()
 }
 
-// fill leaves the given number of bytes free, as another program might.
 func (r *trial) fill(free int64) {
-	hook := r.disk.Hook
-	r.disk.Hook, r.disk.Capacity = nil, 1<<40
-	r.disk.Capacity += free + 1 - r.disk.Free("/")
-	r.disk.Hook, r.isFaulty = hook, true
+	r.host.fill(free)
+	r.isFaulty = true
 }
 
 // finish ends the faults. The node must then have all its data and accept writes, also after a power failure.

@@ -5,10 +5,13 @@ import (
 	"fmt"
 	"iter"
 	"math/rand/v2"
+	"strings"
 	"time"
+	"unsafe"
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/auth"
+	"github.com/castaway-kv/castaway/kv/watch"
 	"github.com/castaway-kv/castaway/server/internal/files/simdisk"
 )
 
@@ -26,7 +29,9 @@ type host struct {
 	t      testingT
 	config Config
 	disk   *simdisk.Disk
+	// now is the true time, and skew is how far the system clock is ahead of it.
 	now    time.Time
+	skew   time.Duration
 	wakeAt time.Time
 
 	jobs [numLanes]*pausedJob
@@ -35,11 +40,13 @@ type host struct {
 	// operations lists those that the disk was asked for. The one with the number failAt fails.
 	operations []string
 	failAt     int
+	// lacking maps kinds of operations, such as "mkdir", to the error with which they fail for now.
+	lacking map[string]error
 
 	lastID uint64
 	// pending has a function for each call that has no reply yet.
 	pending map[uint64]func(kv.Response, error)
-	onEvent func(kv.Event)
+	onWatch func(watch.Response)
 }
 
 type pausedJob struct {
@@ -50,11 +57,27 @@ type pausedJob struct {
 
 func newHost(t testingT, config Config) *host {
 	h := &host{t: t, disk: simdisk.New(), now: time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC)}
-	config.Dir, config.Now, config.Random = "/data", func() time.Time { return h.now }, rand.New(rand.NewPCG(1, 2)).Uint64
+	config.Dir, config.Now, config.Random = "/data", h.systemTime, rand.New(rand.NewPCG(1, 2)).Uint64
 	h.config = config
 	h.start()
 	return h
 }
+
+// systemTime returns a reading like that of time.Now: the system clock, together with a monotonic one that follows the
+// true time. Package time has no way to set the two apart.
+func (h *host) systemTime() time.Time {
+	type layout struct {
+		wall      uint64
+		monotonic time.Duration
+	}
+	reading := time.Now()
+	reading = reading.Add(h.now.Add(h.skew).Sub(reading))
+	(*layout)(unsafe.Pointer(&reading)).monotonic = time.Duration(h.now.UnixNano())
+	return reading
+}
+
+// fill leaves the given number of bytes free, as another program might.
+func (h *host) fill(free int64) { h.disk.Capacity = h.disk.Used() + free + 1 }
 
 // start replaces the core by a new one on the same disk.
 func (h *host) start() {
@@ -65,7 +88,8 @@ func (h *host) start() {
 		if h.operations = append(h.operations, operation); len(h.operations) == h.failAt {
 			return errDisk
 		}
-		return nil
+		kind, _, _ := strings.Cut(operation, " ")
+		return h.lacking[kind]
 	}
 	h.config.Disk = h.disk
 	h.Core, h.pending = New(h.config), map[uint64]func(kv.Response, error){}
@@ -96,9 +120,7 @@ func (h *host) drain() {
 	e := h.Drain()
 	h.wakeAt = h.now.Add(min(e.Wake, 1000*time.Hour))
 	for _, r := range e.WatchResponses {
-		for _, event := range r.Response.Events {
-			h.onEvent(event)
-		}
+		h.onWatch(r.Response)
 	}
 	for _, r := range e.Replies {
 		done := h.pending[r.ID]

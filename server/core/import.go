@@ -3,12 +3,14 @@ package core
 import (
 	"errors"
 	"io"
+	"time"
 
 	"github.com/castaway-kv/castaway/internal/say"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/auth"
 	"github.com/castaway-kv/castaway/kv/machine"
 	"github.com/castaway-kv/castaway/kv/mvcc"
+	"github.com/castaway-kv/castaway/server/internal/files"
 )
 
 // ErrNotNew is documented in package server.
@@ -23,9 +25,7 @@ const MaxImportedRevision = 1 << 52
 // State returns an independent copy of the node's state, without its watchers, for a backup.
 func (c *Core) State() *machine.Machine {
 	state := c.machine.CloneState()
-	if c.history.isChosen {
-		state.HistorySetting = c.history.Encode()
-	}
+	state.HistorySetting = c.history.saved
 	return state
 }
 
@@ -38,11 +38,14 @@ func PrepareImport(state *machine.Machine, bump kv.Revision) error {
 		return say.Errorf("the users and roles are at revision %d: %w", revision, ErrRevisionTooHigh)
 	}
 
-	// The alarms concern the member and the disk that the state comes from.
+	disarmAlarms(state) // they concern the member and the disk that the state comes from
+	return nil
+}
+
+func disarmAlarms(state *machine.Machine) {
 	for _, a := range state.Alarms() {
 		_, _ = state.Apply(0, kv.AlarmRequest{Action: kv.DisarmAlarm, Member: a.Member, Alarm: a.Alarm}) // can't fail
 	}
-	return nil
 }
 
 // LoadExport reads and checks a state for Import. That may take long, so it can run beside any other call.
@@ -62,71 +65,111 @@ func (c *Core) LoadExport(caller auth.Caller, r io.Reader) (*machine.Machine, er
 	return state, PrepareImport(state, 0)
 }
 
-// Import atomically fills a new store with the result of LoadExport.
-func (c *Core) Import(id uint64, state *machine.Machine) {
-	c.submitImport(id, state, func() error {
-		if m := c.machine; m.Store().Revision() > 1 || m.Leases().Len() > 0 || !new(m.Auth()).IsNew() {
-			return ErrNotNew
-		}
-		return nil
-	})
-}
+// ImportMode says which stores an import accepts, and what becomes of the backup's revisions.
+type ImportMode uint8
 
-// Replace is like Import for a store that may be in use. The state's revisions are raised above those of the store.
-func (c *Core) Replace(id uint64, state *machine.Machine) {
-	c.submitImport(id, state, func() error {
-		state.Store().Follow(c.machine.Store().Revision())
-		return PrepareImport(state, 0)
-	})
-}
+const (
+	// FillNewStore raises them above any that the lost store can have used, and needs a new store.
+	FillNewStore ImportMode = iota
+	// ReplaceStore does the same in any store.
+	ReplaceStore
+	// CopyExactly keeps them, and needs a new store.
+	CopyExactly
+)
 
-// submitImport calls prepare once the store has stopped changing, and then imports state unless that has failed.
-func (c *Core) submitImport(id uint64, state *machine.Machine, prepare func() error) {
+// Import atomically replaces the store's contents with the result of LoadExport.
+func (c *Core) Import(id uint64, state *machine.Machine, mode ImportMode) {
 	c.submitMaintenance(id, func(t *task) error {
 		if err := t.await(c.IsIdle); err != nil {
 			return err
 		}
-		if err := prepare(); err != nil {
+		if err := c.checkImport(state, mode); err != nil {
 			return err
 		}
-		return c.importState(t, state)
+
+		var delay time.Duration
+		if store := state.Store(); mode != CopyExactly {
+			jump := chooseJump(max(c.machine.Store().Revision(), store.Revision()), c.clock.wall)
+			store.Follow(jump.to)
+			delay = jump.delayFor(store.Revision())
+		}
+		if err := PrepareImport(state, 0); err != nil {
+			return err
+		}
+
+		// Meanwhile, writes wait and no lease expires, because a restart would apply their entries to the wrong state.
+		c.snapshot.imported, c.snapshot.importIndex = state, c.log.last()+1
+		defer func() { c.snapshot.imported = nil }()
+		c.progressAt = c.clock.now + delay // so that no call times out
+		if err := t.sleep(delay); err != nil {
+			return err
+		}
+		return c.importWithHistory(t, state)
 	})
 }
 
-// importState saves state as a snapshot, which takes effect with a single write to the log. Meanwhile, writes wait and
-// no lease expires, because a restart would apply their entries to the wrong state.
-func (c *Core) importState(t *task, state *machine.Machine) error {
+// checkImport returns the reason to refuse an import, if there is one.
+func (c *Core) checkImport(state *machine.Machine, mode ImportMode) error {
+	isNew := c.machine.Store().Revision() == 1 && !c.hasLeases() && new(c.machine.Auth()).IsNew()
+
+	// Deletions can take a store beyond its quota, and so can lowering that, but it must still accept its own backup.
+	needed := quotaSize(state) - state.Store().CompactableBytes(state.Store().Revision())
+	fits := space{quota: c.config.Limits.Quota}.fitsQuota(needed) || needed <= quotaSize(c.machine)
+
 	switch {
-	case !(space{quota: c.config.Limits.Quota}).fitsQuota(state.Size()):
-		return say.Errorf("the snapshot has %d bytes, which is beyond the quota: open the store with a larger one",
-			state.Size())
-	case c.isDiskFull():
-		return kv.ErrNoSpace
+	case mode != ReplaceStore && !isNew:
+		return ErrNotNew
+	case !fits:
+		return say.Errorf("the snapshot's keys have %d bytes, which is beyond the quota: "+
+			"open the store with a larger one", needed)
+	}
+	return nil
+}
+
+// importWithHistory is importState, and first saves the backup's history setting if the store takes that over. So a crash
+// can't leave the backup's data with another one.
+func (c *Core) importWithHistory(t *task, state *machine.Machine) error {
+	saved := state.HistorySetting
+	state.HistorySetting = "" // a directory keeps it in historyFile
+	if !c.takesHistory(saved) {
+		return c.importState(t, state)
 	}
 
-	setting := state.HistorySetting
-	state.HistorySetting = ""                                            // a directory keeps it in historyFile
-	_, _ = state.Apply(0, kv.LeaseCheckpointRequest{Time: c.wallTime()}) // as in resumeLeases; it can't fail
-	c.snapshot.imported, c.snapshot.importIndex = state, c.log.last()+1
-	finishHistory := c.prepareHistory(t, setting)
-
-	// A snapshot needs an entry after the last one. This one deletes an empty range.
-	_, err := t.awaitCall(kv.DeleteRangeRequest{Key: "k", End: "k"}, c.appendToLog)
+	setting, _ := decodeCompaction(saved)
+	err := c.writeHistory(t, setting.Encode())
 	if err == nil {
-		err = c.defragment(t)
+		err = c.importState(t, state)
+	} else if files.IsShortage(err) {
+		err = kv.ErrNoSpace
 	}
-	if err != nil && !errors.Is(err, kv.ErrNoSpace) {
+
+	if err == nil {
+		c.setHistory(setting.Encode())
+	} else {
+		c.history.saved, c.history.isUnsaved = recentByDefault, true
+		c.saveHistory(t)
+	}
+	return err
+}
+
+// importState saves state as a snapshot, which takes effect with a single write to the log.
+func (c *Core) importState(t *task, state *machine.Machine) error {
+	// A snapshot needs an entry after the last one. This one deletes an empty range.
+	if _, err := t.awaitCall(kv.DeleteRangeRequest{Key: "k", End: "k"}, c.appendToLog); err != nil {
+		return err
+	}
+
+	switch err := c.defragment(t); {
+	case errors.Is(err, kv.ErrNoSpace):
+		return err
+	case err != nil:
 		c.stop(say.Errorf("importing a snapshot: %w", err)) // the disk may now differ from the memory
 		return ErrStopped
 	}
 
 	// Clients only see the state now that it is durable.
-	finishHistory(err == nil)
-	if err == nil {
-		c.machine.Adopt(state)
-		c.startLeases(0)
-		c.compactor.noteChange(c.machine.Store())
-	}
-	c.snapshot.imported = nil
-	return err
+	c.machine.Adopt(state)
+	c.startLeases(0)
+	c.compactor.noteChange(c.machine.Store())
+	return nil
 }

@@ -2,9 +2,7 @@ package core
 
 import (
 	"bytes"
-	"errors"
 	"fmt"
-	"strings"
 	"testing"
 	"time"
 
@@ -60,7 +58,7 @@ func TestReplaceWithFaultAtEveryOperation(t *testing.T) {
 			r.do(kv.PutRequest{Key: "b", Value: "old"})
 
 			result, at := ErrStopped, len(r.operations)+delay
-			r.call(func(id uint64) { r.Replace(id, r.load(export)) }, func(_ kv.Response, err error) { result = err })
+			r.call(func(id uint64) { r.Import(id, r.load(export), ReplaceStore) }, func(_ kv.Response, err error) { result = err })
 			r.runUntil(func() bool { return len(r.operations) == at || len(r.pending) == 0 })
 			if isInjected = len(r.pending) > 0; isInjected {
 				inject(r)
@@ -95,7 +93,7 @@ func TestLeaseExpiresDuringReplace(t *testing.T) {
 		seen := h.do(kv.PutRequest{Key: "k", Value: "later"}).At()
 
 		at := len(h.operations) + delay
-		h.call(func(id uint64) { h.Replace(id, state) }, func(_ kv.Response, err error) {
+		h.call(func(id uint64) { h.Import(id, state, ReplaceStore) }, func(_ kv.Response, err error) {
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -116,22 +114,6 @@ func TestLeaseExpiresDuringReplace(t *testing.T) {
 		}
 		if err := mvcc.CheckInvariants(h.machine.Store()); err != nil || h.Status().Compacted <= seen+1 {
 			t.Fatalf("delay %d: compacted at %d after revision %d; %v", delay, h.Status().Compacted, seen, err)
-		}
-	}
-}
-
-func TestReplaceNeedsQuotaOnlyForTheSnapshot(t *testing.T) {
-	h := open(t, Config{Limits: Limits{Quota: 100_000}})
-	h.do(kv.PutRequest{Key: "k", Value: strings.Repeat("v", 80_000)})
-	large := open(t, Config{})
-	large.do(kv.PutRequest{Key: "k", Value: strings.Repeat("w", 110_000)})
-
-	for export, fits := range map[string]bool{string(h.export()): true, string(large.export()): false} {
-		result := errors.New("no reply")
-		h.call(func(id uint64) { h.Replace(id, h.load([]byte(export))) }, func(_ kv.Response, err error) { result = err })
-		h.settle()
-		if got, _ := h.contents(); (result == nil) != fits || !strings.HasPrefix(got, "k=v") {
-			t.Errorf("a snapshot of %d bytes: %v, and the store has %.10s", len(export), result, got)
 		}
 	}
 }

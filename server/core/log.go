@@ -28,12 +28,20 @@ type log struct {
 	unsyncedBytes int64
 	// costlyIndex is the index of the last write that visits many keys.
 	costlyIndex raft.Index
+	// barrier is the index of the last entry that changes alarms, users, or roles. Writes wait until it is applied, so
+	// none is logged only to be denied, which a salvage couldn't tell if that entry were lost.
+	barrier raft.Index
 	// bytes counts the entries since the last snapshot began, each with entryOverhead.
 	bytes int64
 
 	writer wal.Writer
 	// unwritten holds the records for the next commit, which precede those for the entries after encoded.
+	// They wait for a write to come along unless isAwaited is set, so that a failed commit isn't repeated at once.
 	unwritten []wal.Encoded
+	isAwaited bool
+	// isHeld keeps the next commit from starting.
+	isHeld bool
+	shortage
 	// synced describes the last durable record, and marked the last one that files.MarkerFile has noted.
 	synced, marked files.Marker
 	// buffer is reused for encoding entries.
@@ -43,12 +51,17 @@ type log struct {
 // entryOverhead is the most that an entry takes in the log beyond its data. That is in a record of its own.
 const entryOverhead = 112
 
-// maxRecordBytes ends a record, so that the files of the log stay small.
-const maxRecordBytes = files.SegmentSize / 4
+// maxRecordBytes ends a record. Damage to a record loses all its entries, and its header adds only 0.3% at this size.
+const maxRecordBytes = 32 << 10
 
 func (l *log) last() raft.Index { return l.applied.Index + raft.Index(len(l.calls)) }
 
-func (l *log) hasUnwritten() bool { return len(l.unwritten) > 0 || l.encoded < l.last() }
+// hasApplied reports whether an entry has been applied, or else has been dropped by a failed commit.
+func (l *log) hasApplied(index raft.Index) bool { return l.applied.Index >= min(index, l.last()) }
+
+func (l *log) hasUnwritten() bool {
+	return !l.isHeld && (l.encoded < l.last() || (l.isAwaited && len(l.unwritten) > 0))
+}
 
 // entries returns those after the index from, up to the index to.
 func (l *log) entries(from, to raft.Index) []raft.Entry {
@@ -73,15 +86,15 @@ func (l *load) add(other load, sign int64) {
 // appendToLog gives x an entry, without any checks.
 func (c *Core) appendToLog(x *call) {
 	l := &c.log
-	switch r := x.request.(type) {
-	case kv.LeaseGrantRequest:
-		x.request = c.withLeaseID(r)
+	switch x.request.(type) {
+	case kv.AlarmRequest, kv.AuthRequest:
+		l.barrier = l.last() + 1
 	case kv.CompactRequest:
 		c.out.Compacting = true
 	}
 
 	// The ticket only has to differ from 0, which would ignore the caller.
-	l.buffer = replica.AppendEntry(l.buffer[:0], replica.Request{Ticket: 1, Caller: x.caller, Request: x.request})
+	l.buffer = replica.AppendEntry(l.buffer[:0], replica.Request{Ticket: 1, Caller: x.caller, Request: c.withLeases(x)})
 	x.data, x.since = string(l.buffer), c.clock.now
 	if len(l.buffer) > 2*kv.MaxRequestBytes {
 		l.buffer = nil
@@ -113,25 +126,34 @@ func (c *Core) queueCommit() {
 
 	// A snapshot that is ahead of the log counts as damage, so its split is synced even with NoSync.
 	mustSync := !c.config.NoSync || slices.ContainsFunc(records, func(r wal.Encoded) bool { return r.Split })
-	storage, end := c.storage, l.encoded
-	c.queue(LogLane, func() error {
-		if err := storage.Append(records); err != nil {
-			return err
-		}
-		if mustSync {
-			return storage.Sync()
-		}
-		return storage.Flush()
-	}, func(err error) {
-		if err != nil {
+	job := &commitJob{storage: c.storage, records: records, mustSync: mustSync, isUncut: l.isUncut}
+	end, writer := l.encoded, l.writer
+	c.queue(LogLane, job.run, func(err error) {
+		switch {
+		case files.IsShortage(err):
+			c.dropUncommitted(job, err)
+		case err != nil:
 			c.Fail(err)
-			return
+		default:
+			l.durable, l.synced = end, c.identity.Marker(records[len(records)-1])
+			l.unsyncedBytes -= bytes
+			l.writer.Synced(l.synced.Record)
+			l.shortage = shortage{committed: writer}
+			c.progressAt = c.clock.now
 		}
-		l.durable, l.synced = end, c.identity.Marker(records[len(records)-1])
-		l.unsyncedBytes -= bytes
-		l.writer.Synced(l.synced.Record)
-		c.progressAt = c.clock.now
 	})
+}
+
+// commitRecords waits until the records in log.unwritten are durable. It returns kv.ErrNoSpace after a shortage.
+func (c *Core) commitRecords(t *task) error {
+	l := &c.log
+	number := l.writer.Number()
+	l.isAwaited = true
+	err := t.until(func() bool { return l.synced.Record >= number || !l.isAwaited })
+	if err == nil && !l.isAwaited {
+		return kv.ErrNoSpace
+	}
+	return err
 }
 
 // Fail stops the node without another write, as after a failed job. err counts even if that was during Close.
@@ -159,7 +181,7 @@ func (c *Core) applyDurable() {
 		response, err := replica.Execute(c.machine, c.clock.lease, in.Caller, in.Request, &c.budget)
 		c.budget.Spend(replica.EntryCost(x.data))
 		c.noteIfSensitive(in, err)
-		c.answerOnceDurable(x, response, err)
+		c.answer(x, response, err)
 	}
 	c.progressAt = c.clock.now
 	c.compactor.noteChange(c.machine.Store())
@@ -203,9 +225,9 @@ func (c *Core) markerJob() func() error {
 	}
 }
 
-// ignoreRefusal returns err unless that is files.ErrRefused. It's for work that a later job will repeat.
+// ignoreRefusal returns err unless that is files.ErrRefused or a shortage. It's for work that a later job will repeat.
 func ignoreRefusal(err error) error {
-	if errors.Is(err, files.ErrRefused) {
+	if errors.Is(err, files.ErrRefused) || files.IsShortage(err) {
 		return nil
 	}
 	return err
@@ -213,8 +235,8 @@ func ignoreRefusal(err error) error {
 
 // noteRefusal is like ignoreRefusal, but tells the operator.
 func (c *Core) noteRefusal(err error) error {
-	if errors.Is(err, files.ErrRefused) {
-		c.note(warnLevel, "the node will try to change a file again later", "error", err)
+	if err != nil && ignoreRefusal(err) == nil {
+		c.noteFrequent(warnLevel, "the node will try to change a file again later", "error", err)
 	}
 	return ignoreRefusal(err)
 }

@@ -17,20 +17,23 @@ type diskSpace struct {
 	measuredAt time.Duration
 	// started and finished count the measurements.
 	started, finished int
+	// refusesGrowth is set while no put fits, except if a snapshot has only borrowed the space.
+	refusesGrowth bool
 }
 
 // setFreeSpace takes the result of a measurement.
 func (c *Core) setFreeSpace(free int64) {
-	wasFull := c.isDiskFull()
 	if free > c.disk.free && c.snapshot.isRunning { // a write may be waiting for the files that it is deleting
 		c.progressAt = c.clock.now
 	}
 	c.disk.free, c.disk.measuredAt = free, c.clock.now
 	c.disk.finished++
 
-	switch isFull := c.isDiskFull(); {
+	wasFull := c.disk.refusesGrowth
+	c.disk.refusesGrowth = c.isDiskFull() || (free < minFreeToGrow && (wasFull || !c.snapshot.isRunning))
+	switch isFull := c.disk.refusesGrowth; {
 	case isFull && !wasFull:
-		c.note(errorLevel, "the disk is full: writes fail, and leases don't expire, until there is space again",
+		c.note(errorLevel, "the disk is full: puts fail until there is space again",
 			"data-dir", c.config.Dir, "free-bytes", free)
 	case wasFull && !isFull:
 		c.note(infoLevel, "the disk has space again", "data-dir", c.config.Dir, "free-bytes", free)

@@ -58,10 +58,13 @@ func (c *Core) open(t *task) error {
 		return err
 	}
 
-	if err := c.beginTerm(t, found); err != nil {
+	// Neither of these steps has to succeed, so a store opens on a full disk.
+	c.beginTerm(found)
+	if err := c.commitRecords(t); errors.Is(err, ErrStopped) {
 		return err
 	}
-	if err := c.resumeLeases(t); err != nil {
+	c.startLeases(raft.DefaultConfig(MemberID).MinElectionTimeout)
+	if err := t.awaitApplied(c.revokeOverdue()); err != nil {
 		return err
 	}
 
@@ -141,13 +144,11 @@ func (c *Core) removeLeftovers(t *task, report replica.OpenReport) error {
 	}
 
 	// A crash can leave a snapshot that the log does not refer to. If it was being imported, a repair must not use it.
-	next := SnapshotName(&raft.Snapshot{Last: raft.Position{Index: report.Last + 1}})
-	current := SnapshotName(&c.snapshot.newest)
-	return t.do(LogLane, func() error { return storage.RemoveSnapshots(next, current) })
+	return t.do(LogLane, c.removeUnusedSnapshots(report.Last))
 }
 
-// beginTerm writes the records with which the only member of a cluster would start and elect itself.
-func (c *Core) beginTerm(t *task, found *loaded) error {
+// beginTerm encodes the records with which the only member of a cluster would start and elect itself.
+func (c *Core) beginTerm(found *loaded) {
 	l := &c.log
 	l.writer = found.Log.Writer
 	if found.Log.Base == nil {
@@ -160,9 +161,13 @@ func (c *Core) beginTerm(t *task, found *loaded) error {
 	noOp := raft.Entry{Term: l.applied.Term, Index: l.applied.Index, Kind: raft.NoOp}
 	l.unwritten = append(l.unwritten,
 		l.writer.AppendStart(found.Log.Incarnation+1),
-		l.writer.Append(raft.TermVote{Term: l.applied.Term, Vote: MemberID}),
+		l.writer.Append(c.termVote()),
 		l.writer.Append(&raft.Append{Entries: []raft.Entry{noOp}}))
-	return t.until(func() bool { return l.synced.Record == l.writer.Number() })
+	l.committed, l.firstRecords = l.writer, l.unwritten
+}
+
+func (c *Core) termVote() raft.TermVote {
+	return raft.TermVote{Term: c.log.applied.Term, Vote: MemberID}
 }
 
 // serve ends the start.
@@ -177,7 +182,7 @@ func (c *Core) serve() {
 	}
 
 	for _, a := range c.machine.Alarms() {
-		if a.Alarm != kv.NoSpace || c.history.KeepAll { // otherwise the first write that fits disarms it
+		if a.Alarm != kv.NoSpace || c.keepsAlarm() { // otherwise the first write that fits disarms it
 			c.note(warnLevel, "an alarm is still raised: writes fail until etcdctl alarm disarm",
 				"alarm", a.Alarm.String())
 		}

@@ -56,8 +56,7 @@ type failedAttempt struct {
 	retryAt time.Duration
 }
 
-// freeDisk is removeObstacle for a disk that is full, or an alarm whose reason is unknown. A snapshot that fits
-// shows that writes may continue.
+// freeDisk is removeObstacle for a disk that is full.
 func (c *Core) freeDisk(t *task, x *call) error {
 	last, store, began := &c.compactor.attempt, c.machine.Store(), c.clock.now
 	revision := store.Revision()
@@ -68,8 +67,11 @@ func (c *Core) freeDisk(t *task, x *call) error {
 	}
 
 	for _, target := range []kv.Revision{store.Compacted(), c.oldestRetained()} { // keep the history if possible
-		if err := c.reclaimSpace(t, target, x); !errors.Is(err, kv.ErrNoSpace) {
+		if err := c.reclaimSpace(t, target); err != nil && !errors.Is(err, kv.ErrNoSpace) {
 			return err
+		}
+		if c.space().fitsDisk(c.demandOf(x)) {
+			return nil
 		}
 	}
 
@@ -87,23 +89,22 @@ func (c *Core) Reclaim(id uint64) {
 		if err := t.awaitApplied(c.log.last()); err != nil { // the writes ahead may be the deletions that make room
 			return err
 		}
-		return c.reclaimSpace(t, c.machine.Store().Revision(), smallestPut())
+		if err := c.reclaimSpace(t, c.machine.Store().Revision()); err != nil {
+			return err
+		}
+		if !c.space().fitsDisk(c.demandOf(smallestPut())) {
+			return kv.ErrNoSpace
+		}
+		return c.disarmNoSpace(t)
 	})
 }
 
-// reclaimSpace removes the history before a revision from the disk, and allows writes again. It returns
-// kv.ErrNoSpace, and keeps the alarm, if x still does not fit.
-func (c *Core) reclaimSpace(t *task, revision kv.Revision, x *call) error {
+// reclaimSpace removes the history before a revision from the disk.
+func (c *Core) reclaimSpace(t *task, revision kv.Revision) error {
 	if err := c.compact(t, revision); err != nil {
 		return err
 	}
-	if err := c.defragment(t); err != nil {
-		return err
-	}
-	if !c.space().fitsDisk(c.demandOf(x)) {
-		return kv.ErrNoSpace
-	}
-	return c.disarmNoSpace(t)
+	return c.defragment(t)
 }
 
 // smallestPut stands for the next write, when space is made before there is one.

@@ -2,10 +2,13 @@ package core
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"io/fs"
 	"slices"
+	"time"
 
+	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/auth"
 	"github.com/castaway-kv/castaway/kv/machine"
@@ -28,10 +31,24 @@ type RepairPlan struct {
 	First, Last                raft.Index
 	CorrectsByte, SavesNothing bool
 	LosesAuth, DropAuth        bool
+	Salvage                    *Salvage
+	UseSalvage                 bool
+	SkippedKeys                []kv.Span
+	SkippedAuth                []kv.AuthRequest
 	files.Replacement
 
-	dir      *files.Offline
-	salvaged initialStore
+	dir *files.Offline
+	// repaired holds the state after a rollback, and salvaged is the other one.
+	repaired initialStore
+	salvaged *machine.Machine
+	// delay is that of the jump to NewRevision.
+	delay time.Duration
+}
+
+// Salvage mirrors server.Salvage, which documents the fields.
+type Salvage struct {
+	Keys                   int64
+	AuthEnabled, LosesAuth bool
 }
 
 // PlanRepair implements server.PlanRepair. random is as in Config.
@@ -49,10 +66,10 @@ func PlanRepair(dir *files.Offline, random func() uint64) (*RepairPlan, error) {
 	if r.Replacement, err = dir.PlanReplace(); err != nil {
 		return nil, err
 	}
-	if r.salvaged.identity, err = salvageIdentity(dir, random); err != nil {
+	if r.repaired.identity, err = salvageIdentity(dir, random); err != nil {
 		return nil, err
 	}
-	if err := r.salvageState(); err != nil {
+	if err := r.findOutcomes(); err != nil {
 		return nil, err
 	}
 	return r, nil
@@ -60,10 +77,16 @@ func PlanRepair(dir *files.Offline, random func() uint64) (*RepairPlan, error) {
 
 // Apply implements server.RepairPlan.Apply.
 func (r *RepairPlan) Apply() error {
-	if r.LosesAuth && !r.DropAuth {
+	repaired, losesAuth := r.repaired, r.LosesAuth
+	if r.UseSalvage && r.Salvage != nil {
+		repaired.state, losesAuth = r.salvaged, r.Salvage.LosesAuth
+	}
+	if losesAuth && !r.DropAuth {
 		return ErrLosesAuth
 	}
-	return r.dir.Replace(r.salvaged.write)
+
+	r.dir.Disk().Sleep(r.delay)
+	return r.dir.Replace(repaired.write)
 }
 
 // Close implements server.RepairPlan.Close.
@@ -78,8 +101,9 @@ func salvageIdentity(dir *files.Offline, random func() uint64) (Identity, error)
 	return identity, err
 }
 
-// salvageState fills in r with the newest state that the intact snapshots and WAL records can rebuild.
-func (r *RepairPlan) salvageState() error {
+// findOutcomes fills in r. A rollback returns to the newest state that the intact snapshots and WAL records can rebuild,
+// and a salvage continues from there.
+func (r *RepairPlan) findOutcomes() error {
 	log, err := r.dir.ReadLog()
 	if err != nil {
 		return err
@@ -100,9 +124,9 @@ func (r *RepairPlan) salvageState() error {
 	}
 
 	end := report.Last
-	r.salvaged.state = state
+	r.repaired.state = state
 	// Clients see the term, and some take a lower one for the response of a stale member.
-	r.salvaged.last = raft.Position{Term: max(readable.Term, end.Term, 1), Index: max(end.Index, 1)}
+	r.repaired.last = raft.Position{Term: max(readable.Term, end.Term, 1), Index: max(end.Index, 1)}
 
 	r.Revision = report.Revision
 	r.Keys = report.Keys
@@ -119,15 +143,62 @@ func (r *RepairPlan) salvageState() error {
 		return nil
 	}
 
-	// A store that has a root user needs just one entry to enable authentication, and that one might be the damaged
-	// one.
-	hadAuth := log.Marker.HadAuth || new(state.Auth()).User(auth.Root) != nil
-	r.LosesAuth = !r.AuthEnabled && (hadAuth || slices.ContainsFunc(readable.Entries, showsAuth))
-
 	// Each lost entry has used one revision at most.
 	lostEntries := max(r.Last, end.Index) - end.Index
-	r.NewRevision = unusedRevision(highestRevision(state)+kv.Revision(lostEntries), r.dir.Disk().Now())
-	return state.SkipTo(r.NewRevision)
+	jump := chooseJump(highestRevision(state)+kv.Revision(lostEntries), r.dir.Disk().Now())
+	if err := r.salvage(log.Snapshots, readable.Entries, end, jump); err != nil {
+		return err
+	}
+
+	r.NewRevision = r.salvaged.Store().Revision() + 1
+	r.delay = jump.delayFor(r.NewRevision)
+	if err := cmp.Or(state.SkipTo(r.NewRevision), r.salvaged.SkipTo(r.NewRevision)); err != nil {
+		return err
+	}
+
+	// A store that has a root user needs just one entry to enable authentication, and that one might be the damaged
+	// one.
+	hadAuth := log.Marker.HadAuth || slices.ContainsFunc(readable.Entries, showsAuth)
+	losesAuth := func(users auth.State) bool { return !users.Enabled() && (hadAuth || users.User(auth.Root) != nil) }
+	r.LosesAuth = losesAuth(state.Auth())
+	if users := r.salvaged.Auth(); r.salvaged.Hash() != state.Hash() {
+		r.Salvage = &Salvage{r.salvaged.Store().Len(), users.Enabled(), losesAuth(users)}
+	}
+	return nil
+}
+
+// salvage sets r.salvaged to the state after a rollback to end, with what is intact in later snapshots and entries.
+func (r *RepairPlan) salvage(snapshots []string, entries []raft.Entry, end raft.Position, jump jump) error {
+	s := salvage{r.repaired.state.CloneState(), map[kv.LeaseID]bool{}, map[kv.Span]bool{}, nil}
+	var changes []kv.Request
+	for _, name := range lists.Last(snapshots, 1) {
+		newest, _ := ParseSnapshotName(name)
+		if newest.Last.Index <= end.Index {
+			break
+		}
+		file, err := r.dir.ReadSnapshot(name)
+		if err != nil {
+			return err
+		}
+
+		// A file that decodes, although its checksum is wrong, is another store's.
+		if snapshot, index := cutIndex(&newest, file); machine.New(offlineConfig()).Restore(bytes.NewReader(snapshot)) != nil {
+			s.state, changes = machine.Salvage(offlineConfig(), snapshot, index)
+			end = newest.Last
+		}
+	}
+
+	// The revisions of these writes are unknown, so they get new ones.
+	if err := s.state.Store().BumpRevision(jump.to - s.state.Store().Revision()); err != nil {
+		return err
+	}
+	s.state = s.state.CloneState() // whose watch hub begins at that revision
+	r.salvaged = s.state
+
+	s.applySnapshot(changes)
+	err := s.applyLog(entries, end)
+	r.SkippedKeys, r.SkippedAuth = s.sortedSkippedKeys(), s.skippedAuth
+	return err
 }
 
 // showsAuth reports whether an entry enables authentication or comes from a client that has logged in. A client
@@ -192,6 +263,7 @@ func usableSnapshots(dir *files.Offline, names []string) (usable []snapshotFile,
 		}
 
 		var corrected []byte
+		data, _ = cutIndex(&s, data)
 		s.Size = uint64(len(data))
 		switch {
 		case replica.IsSnapshotIntact(&s, data):

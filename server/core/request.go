@@ -28,7 +28,9 @@ type call struct {
 	maintain func(*task) error
 	// since is when the call arrived, or when it entered the log.
 	since time.Duration
-	// after is the entry that must be applied before a read is served.
+	// leases are the implicit ones of a kv.TimedRequest, of which request is the inner one.
+	leases []kv.LeaseGrantRequest
+	// after is the revocation that must be applied before a read is served, or 0.
 	after raft.Index
 	// isBusy is set while a task works for the call.
 	isBusy, isAnswered bool
@@ -41,19 +43,22 @@ func (c *Core) ownCall(request kv.Request, done func(kv.Response, error)) *call 
 
 // Submit starts a request. id is not 0, and comes back in its Reply.
 func (c *Core) Submit(id uint64, caller auth.Caller, request kv.Request) {
+	timed, isTimed := request.(kv.TimedRequest)
+	if isTimed {
+		request = timed.Request
+	}
 	if err := c.config.Limits.Validate(request); err != nil {
 		c.out.Replies = append(c.out.Replies, Reply{ID: id, Request: request, Err: err})
 		return
 	}
 
 	c.readClock()
-	after := c.revokeOverdue()
-	if c.IsOpen() && kv.ReadOnly(request) && c.log.applied.Index >= after { // most reads need no call
+	if c.IsOpen() && kv.ReadOnly(request) && !c.showsExpired(request) { // most reads need no call
 		response, err := c.read(caller, request)
 		c.out.Replies = append(c.out.Replies, Reply{id, request, response, err})
 		return
 	}
-	c.submit(&call{id: id, caller: caller, request: request, after: after})
+	c.submit(&call{id: id, caller: caller, request: request, leases: timed.Leases})
 }
 
 // submitMaintenance starts a call that takes several steps.
@@ -90,8 +95,8 @@ func (c *Core) try(x *call) bool {
 		x.isBusy = true
 		c.spawn(func(t *task) { c.answer(x, nil, x.maintain(t)) })
 		return false
-	case replica.IsRead(x.request):
-		return c.log.applied.Index >= x.after && c.tryRead(x)
+	case replica.IsRead(x.request) && !c.movesDeadline(x.request):
+		return c.tryRead(x)
 	}
 	return c.tryWrite(x)
 }
@@ -119,15 +124,29 @@ func (c *Core) read(caller auth.Caller, request kv.Request) (kv.Response, error)
 	return response, err
 }
 
+// tryRead serves a read or a renewal, unless it has to wait for a revocation.
 func (c *Core) tryRead(x *call) bool {
-	response, err := c.read(x.caller, x.request)
-	if errors.Is(err, lease.ErrExpired) {
-		if !c.isDiskFull() {
-			return false // as in etcd, the keep-alive of an expired lease waits for the revocation
+	// It waits only for the leases that have expired by now, or a stream of expiring leases could starve it.
+	if x.after == 0 && c.showsExpired(x.request) {
+		if c.snapshot.imported != nil {
+			return false
 		}
-		err = kv.ErrNoSpace
+		x.after = c.revokeOverdue()
 	}
-	c.answerOnceDurable(x, response, err)
+	if !c.log.hasApplied(x.after) {
+		return false
+	}
+
+	response, err := c.read(x.caller, x.request)
+	switch {
+	case errors.Is(err, lease.ErrExpired): // as in etcd, the keep-alive of an expired lease waits for the revocation
+		return false
+	case err == nil && c.movesDeadline(x.request):
+		checkpoint := kv.LeaseCheckpointRequest{ID: x.request.(kv.LeaseKeepAliveRequest).ID, Time: c.clock.wallTime()}
+		c.appendToLog(c.ownCall(checkpoint, func(_ kv.Response, err error) { c.answer(x, response, err) }))
+	default:
+		c.answer(x, response, err)
+	}
 	return true
 }
 

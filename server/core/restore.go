@@ -26,9 +26,7 @@ func Restore(dir *files.Offline, state *machine.Machine, bump kv.Revision, rando
 	if err := PrepareImport(state, max(0, bump)); err != nil {
 		return err
 	}
-	// etcd's snapshots have no setting, and a program's default mustn't discard their history.
-	s.historySetting = cmp.Or(state.HistorySetting, Compaction{KeepAll: true}.Encode())
-	state.HistorySetting = "" // a directory keeps it in files.HistoryFile
+	s.historySetting, state.HistorySetting = state.HistorySetting, "" // a directory keeps it in files.HistoryFile
 
 	if err := dir.FinishReplace(); err != nil {
 		return err
@@ -49,7 +47,9 @@ func Restore(dir *files.Offline, state *machine.Machine, bump kv.Revision, rando
 	case bump == SafeRestart && found.Revision > used:
 		err = s.state.SkipTo(found.Revision)
 	case bump == SafeRestart:
-		err = s.state.SkipTo(unusedRevision(used, dir.Disk().Now()))
+		jump := chooseJump(used, dir.Disk().Now())
+		dir.Disk().Sleep(jump.delayFor(jump.to))
+		err = s.state.SkipTo(jump.to)
 	}
 
 	switch {
@@ -67,7 +67,7 @@ func Restore(dir *files.Offline, state *machine.Machine, bump kv.Revision, rando
 type initialStore struct {
 	identity Identity
 	state    *machine.Machine
-	// historySetting is the content of files.HistoryFile, or "" in a repair, which leaves that file alone.
+	// historySetting is the content of files.HistoryFile, or "" to leave that file alone.
 	historySetting string
 	// last is the position of the snapshot in the Raft log. Its index is not 0, which would mean that there is none.
 	last raft.Position
@@ -75,8 +75,10 @@ type initialStore struct {
 
 // encode writes the snapshot to w, and returns the first record of the log.
 func (s *initialStore) encode(w io.Writer) (raft.Base, error) {
-	backup := replica.Backup{Last: s.last, Members: Members()}
-	return backup.Bootstrap(s.state, w)
+	job := replica.SnapshotJob{Last: s.last, State: s.state}
+	size, checksum, err := job.Encode(w)
+	saved := raft.Snapshot{Last: s.last, Members: Members(), Size: size, Checksum: checksum}
+	return raft.Base{Term: s.last.Term, Snapshot: saved}, cmp.Or(err, writeIndex(w, &saved, job.Index))
 }
 
 // write durably fills an empty directory.

@@ -16,12 +16,15 @@ import (
 // historyFile holds the history setting of a directory.
 var historyFile = files.Optional{Name: files.HistoryFile, IsOwn: func(data []byte) bool {
 	c, err := decodeCompaction(string(data))
-	return err == nil && string(data) == c.Encode()
+	return err == nil && (string(data) == c.Encode() || string(data) == recentByDefault)
 }}
 
-// Encode returns a valid setting as a directory or a backup stores it.
+// recentByDefault is the setting of a store that was created without a choice, and the only one that an import replaces.
+const recentByDefault = `{"recent":true}` + "\n"
+
+// Encode returns a valid setting that was chosen, as a directory or a backup stores it.
 func (c Compaction) Encode() string {
-	field := `"recent":true`
+	field := `"recent":true,"revisions":0`
 	switch {
 	case c.Age > 0:
 		field = say.Sprintf(`"age_ns":%d`, int64(c.Age))
@@ -52,36 +55,45 @@ type retention struct {
 	Compaction
 	// etcdSchedule is Config.EtcdSchedule, except with Compaction.Recent, which etcd doesn't have.
 	etcdSchedule bool
-	// isChosen is false if the store has no setting, so that the node's default stands in for one.
-	isChosen bool
+	// saved is the setting as the directory and backups store it. It is empty if the store has no setting, so that the
+	// node's default stands in for one.
+	saved string
 	// isUnsaved is set while the directory has yet to remember the setting.
 	isUnsaved bool
 }
 
 // chooseHistory sets the history setting of a node that is opening its store, given the result of reading historyFile.
 func (c *Core) chooseHistory(isNew bool, data []byte, readErr error) {
-	explicit := c.config.Compaction
-	isExplicit := explicit != Compaction{}
-	ownDefault := Compaction{KeepAll: c.config.EtcdSchedule, Recent: !c.config.EtcdSchedule}
-
-	var remembered Compaction
-	if !isNew && !errors.Is(readErr, fs.ErrNotExist) {
-		var err error
-		if remembered, err = decodeCompaction(string(data)); err != nil && !isExplicit {
+	saved := string(data)
+	switch explicit := c.config.Compaction; {
+	case explicit != Compaction{}:
+		saved = explicit.Encode()
+	case isNew:
+		saved = c.defaultHistory()
+	case !errors.Is(readErr, fs.ErrNotExist):
+		if setting, err := decodeCompaction(saved); err != nil {
 			c.note(warnLevel, "keeping all history because "+files.HistoryFile+" is unreadable: choose a setting",
 				"data-dir", c.config.Dir, "error", cmp.Or(readErr, err))
+			c.setHistory(setting.Encode())
+			return
 		}
 	}
 
-	setting := cmp.Or(explicit, remembered, ownDefault)
-	c.setHistory(setting, isNew || isExplicit || remembered != Compaction{})
-	c.history.isUnsaved = isNew || (isExplicit && string(data) != setting.Encode())
-	c.compactor.mayCompact = isExplicit && c.history.etcdSchedule
+	c.setHistory(saved)
+	c.history.isUnsaved = saved != string(data)
+	c.compactor.mayCompact = c.config.Compaction != Compaction{} && c.history.etcdSchedule
 }
 
-func (c *Core) setHistory(setting Compaction, isChosen bool) {
-	c.history = retention{Compaction: setting, isChosen: isChosen}
-	c.history.etcdSchedule = c.config.EtcdSchedule && !setting.Recent
+func (c *Core) defaultHistory() string {
+	if c.config.EtcdSchedule {
+		return Compaction{KeepAll: true}.Encode()
+	}
+	return recentByDefault
+}
+
+func (c *Core) setHistory(saved string) {
+	setting, _ := decodeCompaction(cmp.Or(saved, c.defaultHistory()))
+	c.history = retention{Compaction: setting, etcdSchedule: c.config.EtcdSchedule && !setting.Recent, saved: saved}
 }
 
 // saveHistory writes the history setting if that is due. A failure doesn't stop the node, because a store on a full
@@ -92,32 +104,18 @@ func (c *Core) saveHistory(t *task) {
 	}
 
 	c.history.isUnsaved = false
-	if err := c.writeHistory(t, c.history.Compaction); err != nil && !errors.Is(err, ErrStopped) {
+	if err := c.writeHistory(t, c.history.saved); err != nil && !errors.Is(err, ErrStopped) {
 		c.note(warnLevel, "the directory can't remember how much history to keep", "error", err)
 		c.history.isUnsaved = true
 	}
 }
 
-func (c *Core) writeHistory(t *task, setting Compaction) error {
+func (c *Core) writeHistory(t *task, saved string) error {
 	storage := c.storage
-	return t.do(LogLane, func() error { return storage.WriteOptional(historyFile, []byte(setting.Encode())) })
+	return t.do(LogLane, func() error { return storage.WriteOptional(historyFile, []byte(saved)) })
 }
 
-// prepareHistory saves the history setting of a backup that is being imported, so that a crash can't leave its data
-// with another one. The result must be called when the import has ended. Only the default gives way to a backup's
-// setting.
-func (c *Core) prepareHistory(t *task, text string) (finish func(isImported bool)) {
-	if text == "" || !c.history.Recent || c.config.Compaction.Recent {
-		return func(bool) {}
-	}
-
-	setting, _ := decodeCompaction(text)
-	err := c.writeHistory(t, setting)
-	return func(isImported bool) {
-		if isImported {
-			c.setHistory(setting, true)
-		}
-		c.history.isUnsaved = err != nil || !isImported
-		c.saveHistory(t)
-	}
+// takesHistory reports whether the store would take over the history setting of a backup.
+func (c *Core) takesHistory(saved string) bool {
+	return saved != "" && saved != recentByDefault && cmp.Or(c.history.saved, c.defaultHistory()) == recentByDefault
 }

@@ -1,6 +1,7 @@
 package core
 
 import (
+	"cmp"
 	"errors"
 	"io"
 	"sync/atomic"
@@ -35,9 +36,6 @@ type snapshotState struct {
 	progress  snapshotProgress
 	// remainingBytes estimates how much of its file has yet to be written.
 	remainingBytes int64
-	// checkpointBytes is the size of the writes that were logged but not yet applied when the snapshot began. Its
-	// checkpoint has to repeat them.
-	checkpointBytes int64
 	// aborted counts the snapshots and trials for which there was no space.
 	aborted int
 	// needsTrial is set from an abort until a trial fits; see takeSnapshot.
@@ -77,10 +75,6 @@ func (c *Core) liveGrowth() int64 {
 	}
 	// In WebAssembly, a replay takes about twice the time and memory of loading a snapshot.
 	if c.config.InWasm {
-		return 0
-	}
-	// On a small disk, a snapshot that doesn't fit is what raises the alarm NoSpace while there is room to recover.
-	if c.isDiskSmall() {
 		return 0
 	}
 
@@ -128,8 +122,8 @@ func (c *Core) startSnapshot() {
 	c.spawn(func(t *task) {
 		var saved raft.Snapshot
 		err := c.takeSnapshot(t, &saved)
-		s.remainingBytes, s.checkpointBytes = 0, 0
-		if err != nil && !errors.Is(err, files.ErrAborted) {
+		s.remainingBytes = 0
+		if err != nil && !errors.Is(err, files.ErrAborted) && !errors.Is(err, kv.ErrNoSpace) {
 			c.stop(err)
 		}
 		if c.awaitMeasurement(t) != nil { // those who wait for the snapshot want its space
@@ -162,26 +156,55 @@ func (c *Core) takeSnapshot(t *task, saved *raft.Snapshot) (err error) {
 		s.needsTrial = false
 	}
 
+	if err := c.awaitAllApplied(t); err != nil {
+		return err
+	}
 	job := c.beginSnapshot()
-	unapplied := l.entries(l.applied.Index, l.encoded)
-	split, checkpoint := l.writer.Split(raft.Snapshot{Last: job.Last, Members: Members()}, unapplied)
+	split, checkpoint := l.writer.Split(raft.Snapshot{Last: job.Last, Members: Members()}, nil)
 	l.unwritten = append(l.unwritten, split)
-	if err := t.until(func() bool { return l.synced.Record >= split.Number }); err != nil {
+	if err := c.commitRecords(t); err != nil {
 		return err
 	}
 
 	if *saved, err = c.saveSnapshot(t, job, false); err != nil {
 		return err
 	}
-	job.State = nil // its memory can be freed while the old files are deleted
+	job.State, s.remainingBytes = nil, 0 // its memory can be freed while the old files are deleted
 
 	storage := c.storage
-	insert := func() error { return storage.InsertCheckpoint(checkpoint.Encode(saved.Size, saved.Checksum)) }
-	if err := t.do(SnapshotLane, insert); err != nil {
+	switch err := t.insist(func() error {
+		return storage.InsertCheckpoint(checkpoint.Encode(saved.Size, saved.Checksum))
+	}); {
+	case files.IsShortage(err):
+		return cmp.Or(t.insist(c.removeUnusedSnapshots(saved.Last.Index)), kv.ErrNoSpace)
+	case err != nil:
 		return err
 	}
-	s.remainingBytes, s.checkpointBytes = 0, 0
 	return c.removeReplaced(t, saved, split.Number-1)
+}
+
+// awaitAllApplied holds back the next commit until every record is durable and applied. The checkpoint then has no
+// entries to repeat, which damage to that one record would lose, and the split is the first record of its commit.
+func (c *Core) awaitAllApplied(t *task) error {
+	for l := &c.log; ; {
+		l.isHeld = true
+		err := t.until(func() bool { return l.applied.Index == l.encoded })
+		l.isHeld = false
+		if err != nil || len(l.unwritten) == 0 {
+			return err
+		}
+
+		if err := c.commitRecords(t); err != nil { // a shortage has left them
+			return err
+		}
+	}
+}
+
+// removeUnusedSnapshots returns the job that removes the snapshots up to an index, except for the log's own.
+func (c *Core) removeUnusedSnapshots(last raft.Index) func() error {
+	storage, current := c.storage, SnapshotName(&c.snapshot.newest)
+	next := SnapshotName(&raft.Snapshot{Last: raft.Position{Index: last + 1}})
+	return func() error { return storage.RemoveSnapshots(next, current) }
 }
 
 // beginSnapshot notes that a snapshot or a trial is about to save the state, and returns its description.
@@ -194,7 +217,7 @@ func (c *Core) beginSnapshot() *replica.SnapshotJob {
 
 	s.storeSize, s.storeChanges = state.Store().Size(), state.Store().Changes()
 	s.replayCost, c.log.bytes = 0, 0
-	s.remainingBytes, s.checkpointBytes = state.Size(), c.log.ahead.bytes
+	s.remainingBytes = state.Size()
 	s.progress.written.Store(0)
 	c.noteSnapshotProgress()
 	return &replica.SnapshotJob{Last: c.log.applied, State: state}
@@ -208,7 +231,7 @@ func (c *Core) saveSnapshot(t *task, job *replica.SnapshotJob, isTrial bool) (ra
 	save := func(w io.Writer) (name string, err error) {
 		writer.to = w
 		if saved.Size, saved.Checksum, err = job.Encode(writer); err == nil {
-			err = writer.check(minFreeToShrink) // even a tiny snapshot can have a large checkpoint
+			err = cmp.Or(writeIndex(writer, &saved, job.Index), writer.check(minFreeToShrink))
 		}
 		if isTrial {
 			return files.TrialName, err
@@ -225,7 +248,7 @@ func (c *Core) saveSnapshot(t *task, job *replica.SnapshotJob, isTrial bool) (ra
 // removeReplaced deletes the files that a snapshot and its checkpoint, which has the given number, have made obsolete.
 func (c *Core) removeReplaced(t *task, saved *raft.Snapshot, checkpoint uint64) error {
 	storage := c.storage
-	err := t.do(SnapshotLane, func() error { return storage.Trim(checkpoint) })
+	err := t.insist(func() error { return storage.Trim(checkpoint) })
 	// An import must not leave the old log behind, which would bring back the old state if the checkpoint were lost.
 	if c.snapshot.imported == nil {
 		err = c.noteRefusal(err)
@@ -238,16 +261,16 @@ func (c *Core) removeReplaced(t *task, saved *raft.Snapshot, checkpoint uint64) 
 	return c.noteRefusal(err)
 }
 
-// abortSnapshot raises the alarm after a snapshot was given up for lack of space.
+// abortSnapshot notes that a snapshot was given up for lack of space.
 func (c *Core) abortSnapshot(err error) {
-	c.note(errorLevel, "no space for a snapshot, so the alarm NOSPACE is raised: free disk space, or delete "+
-		"keys, compact, and defragment; then disarm the alarm", "data-dir", c.config.Dir, "error", err)
-
+	c.noteFrequent(errorLevel, "a snapshot has failed, so the log will grow until the disk is full: free disk space, "+
+		"or delete keys, compact, and defragment", "data-dir", c.config.Dir, "error", err)
 	c.snapshot.aborted++
 	c.snapshot.needsTrial = true
-	c.alarm.isDueToQuota = false
-	if s := c.space(); s.alarm == noAlarm && s.fitsDisk(demand{}) { // raising it again would only fill the log
-		c.raiseNoSpace(false, func() {})
+
+	// A snapshot without the optional history may fit now, but no longer once the log has taken the rest of the disk.
+	if k := &c.compactor; k.mayCompact && !k.isBusy && c.snapshot.imported == nil && !c.history.KeepAll {
+		c.startCompactor(new(call), func(t *task) { _ = c.reclaimSpace(t, c.oldestRetained()) }) // it notes its errors
 	}
 }
 
@@ -267,7 +290,7 @@ func (c *Core) noteSnapshotProgress() {
 		return
 	}
 
-	s.progress.needed.Store(c.log.unsyncedBytes + s.checkpointBytes)
+	s.progress.needed.Store(c.log.unsyncedBytes)
 	if written := s.progress.written.Swap(0); written > 0 {
 		s.remainingBytes = max(0, s.remainingBytes-written)
 		c.progressAt = c.clock.now // so that writes waiting for its space don't time out

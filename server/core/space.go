@@ -4,11 +4,11 @@ import (
 	"slices"
 
 	"github.com/castaway-kv/castaway/kv"
-	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/kv/machine"
 )
 
-// A failed log write stops the node, so it keeps some space on the disk free. As the disk fills up, it first refuses
-// writes that grow the store, then snapshots, and then deletes and compactions.
+// The node keeps some space on the disk free, so that it can still make more. As the disk fills up, it first refuses
+// writes that grow the store, then snapshots, and then deletes and compactions. The rest is for expiring leases.
 const (
 	minFreeToGrow     = 8 << 20
 	minFreeToSnapshot = 4 << 20
@@ -22,8 +22,8 @@ const AmpleSpace = minFreeToGrow + maxUnsyncedBytes
 type space struct {
 	// free is the free space on the disk, of which the records that wait for a sync will take unsynced.
 	free, unsynced int64
-	// snapshot and checkpoint are what the current snapshot has yet to write to its own file and to the log.
-	snapshot, checkpoint int64
+	// snapshot is what the current snapshot has yet to write.
+	snapshot int64
 	// mayFreeSoon is set from the start of a snapshot until the files that it replaces are deleted.
 	mayFreeSoon bool
 
@@ -32,21 +32,10 @@ type space struct {
 	// growthAhead is the most that the writes in progress can add to size.
 	growthAhead int64
 
-	alarm alarmState
+	// hasAlarm is set during the alarm NOSPACE, which forbids writes that grow the store. Only a stand-in for etcd
+	// raises it, when the quota is exceeded. The next write that fits disarms it, unless keepsAlarm is set.
+	hasAlarm, raisesAlarm, keepsAlarm bool
 }
-
-// alarmState is the state of the alarm NOSPACE, which forbids writes that grow the store.
-type alarmState int
-
-const (
-	noAlarm alarmState = iota
-	// pendingAlarm is in the log but hasn't been applied yet.
-	pendingAlarm
-	// quotaAlarm is known to be due to the quota.
-	quotaAlarm
-	// diskAlarm may be due to the disk. That includes an alarm from a client or from before a restart.
-	diskAlarm
-)
 
 // demand is the space that a write needs. The zero value is a tiny write that doesn't grow the store, such as an alarm.
 type demand struct {
@@ -81,36 +70,36 @@ func (s space) decide(w demand) decision {
 	grows := w.growth > 0
 	fitsDisk := s.fitsDisk(w)
 	fitsQuota := s.fitsQuota(w.growth)
-	isForbidden := grows && s.alarm != noAlarm
+	isForbidden := grows && s.hasAlarm
 
 	switch {
+	case isForbidden && s.keepsAlarm:
+		return refuse
 	case !fitsDisk && s.mayFreeSoon:
 		return wait // a snapshot needs its space only for a while
-	case grows && s.alarm == pendingAlarm:
-		return wait // behind the alarm, the write would enter the log only to fail
 	case grows && fitsQuota && !s.fitsQuota(s.growthAhead+w.maxGrowth):
 		return wait // these are upper estimates, so only applying the writes ahead shows whether it fits
 	case fitsDisk && fitsQuota && !isForbidden:
 		return admit
 
-	case !w.mayMakeSpace && grows && s.alarm == noAlarm && s.fitsDisk(demand{}):
+	case !w.mayMakeSpace && !fitsQuota && s.raisesAlarm && !s.hasAlarm && s.fitsDisk(demand{}):
 		return raiseAlarm
 	case !w.mayMakeSpace:
 		return refuse
 
 	case !fitsQuota:
 		return compactHistory
-	case fitsDisk && s.alarm == quotaAlarm:
-		return disarmAlarm
+	case !fitsDisk:
+		return defragment
 	default:
-		return defragment // an alarm that the disk may have caused stays until a snapshot has fit
+		return disarmAlarm
 	}
 }
 
 func (s space) fitsDisk(w demand) bool {
 	reserve := int64(minFreeToShrink)
 	if w.growth > 0 {
-		reserve = minFreeToGrow + s.checkpoint
+		reserve = minFreeToGrow
 	}
 	if w.bytes > largeWriteBytes { // small writes hardly compete with a snapshot, so they need not wait for it
 		reserve += s.snapshot
@@ -127,41 +116,23 @@ func (s space) fitsQuota(growth int64) bool {
 func (c *Core) space() space {
 	return space{
 		free: c.disk.free, unsynced: c.log.unsyncedBytes,
-		snapshot: c.snapshot.remainingBytes, checkpoint: c.snapshot.checkpointBytes, mayFreeSoon: c.snapshot.isRunning,
-		size: c.machine.Size(), quota: c.config.Limits.Quota, growthAhead: c.log.ahead.growth,
-		alarm: c.alarmState(),
+		snapshot: c.snapshot.remainingBytes, mayFreeSoon: c.snapshot.isRunning,
+		size: quotaSize(c.machine), quota: c.config.Limits.Quota, growthAhead: c.log.ahead.growth,
+		hasAlarm: slices.ContainsFunc(c.machine.Alarms(), isNoSpace), raisesAlarm: c.config.EtcdSchedule,
+		keepsAlarm: c.keepsAlarm(),
 	}
 }
 
-// ownAlarm describes the last alarm NOSPACE that the node has raised itself.
-type ownAlarm struct {
-	index        raft.Index
-	isDueToQuota bool
-}
+// quotaSize returns how much of the quota a state uses. The deletions that a compaction has to keep don't count, or a
+// store that is full of small keys would stay full after all of them are deleted.
+func quotaSize(state *machine.Machine) int64 { return state.Size() - state.Store().DeletionBytes() }
 
-func (c *Core) alarmState() alarmState {
-	switch {
-	case c.log.applied.Index < c.alarm.index:
-		return pendingAlarm
-	case !slices.ContainsFunc(c.machine.Alarms(), isNoSpace):
-		return noAlarm
-	case c.alarm.isDueToQuota:
-		return quotaAlarm
-	default:
-		return diskAlarm
-	}
-}
+// keepsAlarm reports whether only a client disarms the alarm NOSPACE, as in etcd without automatic compaction.
+func (c *Core) keepsAlarm() bool { return c.config.EtcdSchedule && c.history.KeepAll }
 
 func isNoSpace(a kv.MemberAlarm) bool { return a.Alarm == kv.NoSpace }
 
-// raiseNoSpace logs a request to raise the alarm NOSPACE, and calls done once that has an outcome.
-func (c *Core) raiseNoSpace(isDueToQuota bool, done func()) {
-	request := kv.AlarmRequest{Action: kv.RaiseAlarm, Member: c.identity.Member, Alarm: kv.NoSpace}
-	c.appendToLog(c.ownCall(request, func(kv.Response, error) { done() }))
-	c.alarm = ownAlarm{c.log.last(), isDueToQuota}
-}
-
-// isDiskFull reports whether the node must write nothing at all.
+// isDiskFull reports whether the node writes nothing but revocations.
 func (c *Core) isDiskFull() bool { return c.disk.free < minFreeToShrink }
 
 // isDiskSmall reports whether a snapshot would take much of the free space.

@@ -30,12 +30,12 @@ func (c *Core) Status() Status {
 	return Status{
 		Term: c.log.applied.Term, Leader: c.identity.Member, LeaderChanges: 1,
 		PendingProposals: len(c.log.calls), Index: c.log.last(), Applied: c.log.applied.Index,
-		Revision: store.Revision(), Compacted: store.Compacted(), Size: c.machine.Size(),
-		Alarms: c.machine.Alarms(), Auth: c.machine.Auth(), DiskFull: c.isDiskFull(),
+		Revision: store.Revision(), Compacted: store.Compacted(), Size: quotaSize(c.machine),
+		Alarms: c.machine.Alarms(), Auth: c.machine.Auth(), DiskFull: c.disk.refusesGrowth,
 	}
 }
 
-// Sizes returns Status.Size, and how much of it a compaction could free.
+// Sizes returns the size of the store with all that it keeps, and how much of it a compaction could free.
 func (c *Core) Sizes() (total, obsolete int64) {
 	return c.machine.Size(), c.machine.Store().ObsoleteBytes()
 }
@@ -57,6 +57,6 @@ func (c *Core) noteIfSensitive(in replica.Request, err error) {
 		c.note(infoLevel, "changed users or roles", "request", r.String(), "by", in.Caller.User)
 	case kv.AlarmRequest:
 		c.note(warnLevel, "changed an alarm", "request", r.String(), "data-dir", c.config.Dir,
-			"free-bytes", c.disk.free, "size", c.machine.Size(), "quota", c.config.Limits.Quota)
+			"free-bytes", c.disk.free, "size", quotaSize(c.machine), "quota", c.config.Limits.Quota)
 	}
 }

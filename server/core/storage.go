@@ -20,6 +20,7 @@ type Storage interface {
 	Append([]wal.Encoded) error
 	Sync() error
 	Flush() error
+	CutBack() error
 	Mark(files.Marker) error
 	InsertCheckpoint(wal.Encoded) error
 	Trim(number uint64) error
@@ -59,6 +60,7 @@ func (NopStorage) Truncate(wal.LogEnd) error                   { return nil }
 func (NopStorage) Append([]wal.Encoded) error                  { return nil }
 func (NopStorage) Sync() error                                 { return nil }
 func (NopStorage) Flush() error                                { return nil }
+func (NopStorage) CutBack() error                              { return nil }
 func (NopStorage) Mark(files.Marker) error                     { return nil }
 func (NopStorage) InsertCheckpoint(wal.Encoded) error          { return nil }
 func (NopStorage) Trim(uint64) error                           { return nil }

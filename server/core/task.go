@@ -7,6 +7,7 @@ import (
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/server/internal/files"
 )
 
 // A task is work of several steps, written as blocking code. It is a coroutine, so it has the core to itself until it
@@ -96,7 +97,7 @@ func (t *task) await(isReady func() bool) error {
 
 // awaitApplied is await for the application of an entry.
 func (t *task) awaitApplied(index raft.Index) error {
-	return t.await(func() bool { return t.core.log.applied.Index >= index })
+	return t.await(func() bool { return t.core.log.hasApplied(index) })
 }
 
 // do has the host run a job, and returns its error. After ErrStopped, the job may still be running.
@@ -110,6 +111,17 @@ func (t *task) do(lane Lane, run func() error) error {
 		return err
 	}
 	return result
+}
+
+// insist is like do, for a step of a snapshot that can't be given up. It waits for file descriptors if necessary.
+func (t *task) insist(run func() error) error {
+	for {
+		if err := t.do(SnapshotLane, run); !files.LacksDescriptors(err) {
+			return err
+		}
+		t.core.progressAt = t.core.clock.now // a timeout would stop an import
+		_ = t.sleep(measurementInterval)     // if the node has stopped, do says so
+	}
 }
 
 // request executes a request of the node itself.

@@ -48,11 +48,16 @@ func Verify(dir *files.Offline) (r Report, err error) {
 	return r, err
 }
 
-// replay applies entries to a snapshot in dir, and returns the resulting state with its description.
-func replay(dir *files.Offline, snapshot snapshotFile, entries []raft.Entry) (*machine.Machine, Report, error) {
+// offlineConfig returns the configuration for the state of a stopped node.
+func offlineConfig() machine.Config {
 	config := MachineConfig(1, 0)
 	config.Lease.MinTTL = 1 // a node applies its own at each start
-	state, err := snapshot.load(dir, config)
+	return config
+}
+
+// replay applies entries to a snapshot in dir, and returns the resulting state with its description.
+func replay(dir *files.Offline, snapshot snapshotFile, entries []raft.Entry) (*machine.Machine, Report, error) {
+	state, err := snapshot.load(dir, offlineConfig())
 	if err == nil {
 		err = Replay(dir.Path(), state, entries, nil)
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/mvcc"
+	"github.com/castaway-kv/castaway/replica"
 )
 
 // A write waits before it enters the log while one of these limits is reached.
@@ -50,7 +51,7 @@ func (c *Core) tryWrite(x *call) bool {
 		x.bytes = int64(kv.MaxEncodedSize(x.request) + len(x.caller.User))
 		if x.id != 0 && !isMaintenance(x.request) {
 			c.compactor.mayCompact = true
-			x.mayMakeSpace = !c.history.KeepAll
+			x.mayMakeSpace = true
 		}
 		if x.mayMakeSpace && c.limitHistory(x) {
 			return false
@@ -68,13 +69,16 @@ func (c *Core) tryWrite(x *call) bool {
 	case wait:
 		return false
 	case admit:
+		if replica.IsRead(x.request) { // a renewal, which logs a checkpoint
+			return c.tryRead(x)
+		}
 		c.admitWrite(x)
 	case refuse:
 		c.answer(x, nil, cmp.Or(err, kv.ErrNoSpace))
 	case raiseAlarm:
 		x.isBusy = true
-		isDueToQuota := c.space().fitsDisk(c.demandOf(x))
-		c.raiseNoSpace(isDueToQuota, func() { c.answer(x, nil, kv.ErrNoSpace) })
+		request := kv.AlarmRequest{Action: kv.RaiseAlarm, Member: c.identity.Member, Alarm: kv.NoSpace}
+		c.appendToLog(c.ownCall(request, func(kv.Response, error) { c.answer(x, nil, kv.ErrNoSpace) }))
 		return false
 	default:
 		c.makeSpace(x)
@@ -97,6 +101,13 @@ func (c *Core) decideWrite(x *call) (decision, error) {
 	}
 	c.updateCost(x)
 
+	// This too keeps requests that will fail out of the log; see log.barrier.
+	if change, isChange := x.request.(kv.AuthRequest); isChange {
+		if _, _, err := new(c.machine.Auth()).Apply(change); err != nil {
+			return refuse, err
+		}
+	}
+
 	alarm, isAlarm := x.request.(kv.AlarmRequest)
 	switch {
 	case errors.Is(c.machine.CheckAlarms(x.request), kv.ErrCorrupt):
@@ -113,6 +124,7 @@ func (c *Core) decideWrite(x *call) (decision, error) {
 
 // admitWrite logs x and accounts for its cost.
 func (c *Core) admitWrite(x *call) {
+	c.revokeOverdue()
 	keys := c.maxKeys(x)
 	c.snapshot.replayCost += keys
 	x.load = load{x.puts, x.bytes, c.maxGrowth(x)}
@@ -159,7 +171,7 @@ func (c *Core) maxGrowth(x *call) int64 {
 // requests wait for one at most.
 func (c *Core) hasCapacity(x *call) bool {
 	switch keys := c.maxKeys(x); {
-	case isCostly(keys) && c.log.applied.Index < c.log.costlyIndex:
+	case isCostly(keys) && !c.log.hasApplied(c.log.costlyIndex), !c.log.hasApplied(c.log.barrier):
 		return false
 	case keys > max(x.keys, c.maxScanKeys()): // the puts ahead could push x over the limit
 		return false

@@ -15,13 +15,14 @@ import (
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/auth"
+	"github.com/castaway-kv/castaway/kv/lease"
 	"github.com/castaway-kv/castaway/kv/machine"
 	"github.com/castaway-kv/castaway/server/internal/etcdformat"
 )
 
 // The module compat tests this package against etcd itself.
 
-// someState has a lease, a compaction, and puts of 256 bytes.
+// someState has a lease with a deadline and one without, a compaction, and puts of 256 bytes.
 func someState(t testing.TB, puts int) *machine.Machine {
 	m := machine.New(machine.DefaultConfig(1))
 	apply := func(r kv.Request) {
@@ -33,6 +34,7 @@ func someState(t testing.TB, puts int) *machine.Machine {
 	apply(kv.LeaseGrantRequest{ID: 7, TTL: 60})
 	apply(kv.TxnRequest{Success: []kv.Request{kv.PutRequest{Key: "b", Lease: 7}, kv.PutRequest{Key: "a"}}})
 	apply(kv.DeleteRangeRequest{Key: "a"})
+	apply(kv.TimedRequest{Time: 5, Leases: []kv.LeaseGrantRequest{{ID: 8, TTL: 9}}, Request: kv.PutRequest{Key: "c", Lease: 8}})
 	apply(kv.CompactRequest{Revision: 3})
 	for i := range puts {
 		apply(kv.PutRequest{Key: fmt.Sprint("key/", i), Value: strings.Repeat("v", 256)})
@@ -88,6 +90,17 @@ func TestSaveAndLoad(t *testing.T) {
 		if err := errors.Join(loaded.Save(&got), m.Save(&want)); err != nil || !bytes.Equal(got.Bytes(), want.Bytes()) {
 			t.Errorf("the state at revision %d comes back different: %v", m.Store().Revision(), err)
 		}
+	}
+}
+
+// etcd renews leases without updating their deadlines.
+func TestDeadlinesAfterEtcd(t *testing.T) {
+	loaded, err := Load(edited(t, metaBucket, etcdKey, make([]byte, 8)), Options{NoChecksum: true})
+	if err != nil || loaded.Leases().Terms(8) != (lease.Terms{TTL: 9}) {
+		t.Errorf("the lease has kept its deadline, or: %v", err)
+	}
+	if _, err := Load(edited(t, termsBucket, []byte("short"), []byte("short")), Options{NoChecksum: true}); !errors.Is(err, ErrDamaged) {
+		t.Errorf("a malformed deadline returns %v", err)
 	}
 }
 

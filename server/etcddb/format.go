@@ -16,13 +16,21 @@
 // bbolt does not compile for WebAssembly. There, Load does not exist and Save fails.
 package etcddb
 
-import pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+import (
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+
+	"github.com/castaway-kv/castaway/kv"
+)
 
 // storageVersion is the etcd storage version that Save writes. etcd 3.5, 3.6 and 3.7 can all restore it.
 const storageVersion = "3.6.0"
 
 var (
 	leaseBucket, metaBucket = []byte("lease"), []byte("meta")
+
+	// termsBucket has the leases with deadlines. etcd ignores it, and would renew them without updating it, so it only
+	// counts in a database that lacks etcdKey, which every etcd writes.
+	termsBucket, etcdKey = []byte("castawayLeases"), []byte("consistent_index")
 
 	versionKey = []byte("storageVersion")
 	// historyKey holds machine.Machine.HistorySetting. etcd ignores it.
@@ -34,3 +42,9 @@ var (
 // leaseRecord has the same first two fields as etcd's leasepb.Lease, which is only available in etcd's server module.
 // Remaining_TTL holds the full TTL.
 type leaseRecord = pb.LeaseCheckpoint
+
+// termsRecord is what termsBucket has under a lease's ID, in big-endian order. See lease.Terms.
+type termsRecord struct {
+	RenewedAt  kv.WallTime
+	IsImplicit bool
+}

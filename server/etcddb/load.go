@@ -22,6 +22,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/kv/lease"
 	"github.com/castaway-kv/castaway/kv/machine"
 	"github.com/castaway-kv/castaway/kv/mvcc"
 	"github.com/castaway-kv/castaway/server/internal/etcdformat"
@@ -87,14 +88,14 @@ func Load(path string, o Options) (state *machine.Machine, err error) {
 			return fmt.Errorf("%w: %w", ErrInconsistent, err)
 		}
 		state.HistorySetting = string(tx.Bucket(metaBucket).Get(historyKey))
-		return nil
+		return asDamage(readDeadlines(tx, state.Leases()))
 	})
 	return state, err
 }
 
-// asDamage wraps err in ErrDamaged, unless it comes from the system and so says nothing about the file's contents.
+// asDamage wraps err in ErrDamaged, unless it is nil, or comes from the system and so says nothing about the contents.
 func asDamage(err error) error {
-	if errors.As(err, new(syscall.Errno)) {
+	if err == nil || errors.As(err, new(syscall.Errno)) {
 		return err
 	}
 	return fmt.Errorf("%w: %w", ErrDamaged, err)
@@ -215,5 +216,20 @@ func readLeases(bucket *bbolt.Bucket) (map[kv.LeaseID]kv.TTL, error) {
 		}
 		leases[kv.LeaseID(l.ID)] = kv.TTL(l.Remaining_TTL)
 		return nil
+	})
+}
+
+// readDeadlines gives leases the terms that etcd's format has no place for.
+func readDeadlines(tx *bbolt.Tx, leases *lease.Lessor) error {
+	bucket := tx.Bucket(termsBucket)
+	if bucket == nil || tx.Bucket(metaBucket).Get(etcdKey) != nil {
+		return nil
+	}
+
+	return bucket.ForEach(func(key, value []byte) error {
+		var terms termsRecord
+		_, err := binary.Decode(value, binary.BigEndian, &terms)
+		leases.Amend(kv.LeaseID(binary.BigEndian.Uint64(key)), terms.RenewedAt, terms.IsImplicit)
+		return err
 	})
 }

@@ -83,10 +83,14 @@ func writeBuckets(ctx context.Context, db *bbolt.DB, state *machine.Machine) err
 		keys.put(append(etcdformat.EncodeRevision(store.Revision(), 0), etcdformat.Tombstone), []byte{})
 	}
 
-	leases := batch{db: db, bucket: leaseBucket}
+	leases, deadlines := batch{db: db, bucket: leaseBucket}, batch{db: db, bucket: termsBucket}
 	for id, ttl := range state.Leases().All() {
-		record := &leaseRecord{ID: int64(id), Remaining_TTL: int64(ttl)}
-		leases.put(binary.BigEndian.AppendUint64(nil, uint64(id)), etcdformat.Marshal(record))
+		key := binary.BigEndian.AppendUint64(nil, uint64(id))
+		leases.put(key, etcdformat.Marshal(&leaseRecord{ID: int64(id), Remaining_TTL: int64(ttl)}))
+		if terms := state.Leases().Terms(id); terms.RenewedAt != 0 {
+			record, _ := binary.Append(nil, binary.BigEndian, termsRecord{terms.RenewedAt, terms.IsImplicit}) // can't fail
+			deadlines.put(key, record)
+		}
 	}
 
 	meta := batch{db: db, bucket: metaBucket}
@@ -101,7 +105,7 @@ func writeBuckets(ctx context.Context, db *bbolt.DB, state *machine.Machine) err
 		}
 	}
 
-	return cmp.Or(keys.commit(ctx), leases.commit(ctx), meta.commit(ctx))
+	return cmp.Or(keys.commit(ctx), leases.commit(ctx), deadlines.commit(ctx), meta.commit(ctx))
 }
 
 // batch buffers key-value records, to write them to a bbolt bucket in one transaction.

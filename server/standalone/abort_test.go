@@ -1,6 +1,7 @@
 package standalone
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -121,7 +122,7 @@ func TestRepeatedAbortsTakeNoSpace(t *testing.T) {
 	}
 }
 
-// The first put after a snapshot would fit again makes the node take one and disarm the alarm.
+// A snapshot that did not fit blocks neither a put nor the next snapshot.
 func TestNodeRecoversFromAborts(t *testing.T) {
 	useTmpfs(t)
 	for name, makeRoom := range map[string]func(*testing.T, *Node, *crampedDisk){
@@ -134,14 +135,11 @@ func TestNodeRecoversFromAborts(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				n, disk := openCramped(t, true)
-				if _, err := n.Do(t.Context(), kv.PutRequest{Key: "k"}); !errors.Is(err, kv.ErrNoSpace) {
-					t.Fatalf("got %v, want ErrNoSpace", err)
-				}
+				put(t, n, "k", "")
 
 				makeRoom(t, n, disk)
-				put(t, n, "k", "")
 				keys := count(t, n, "k")
-				if err := n.Close(); err != nil {
+				if err := cmp.Or(n.Defragment(t.Context()), n.Close()); err != nil {
 					t.Fatal(err)
 				}
 

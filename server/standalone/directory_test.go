@@ -104,12 +104,14 @@ func TestMarkerWithTemporaryName(t *testing.T) {
 	}
 }
 
+func withoutIndex(file []byte) []byte { return file[:bytes.LastIndex(file, []byte("castaway index"))] }
+
 func TestDamagedSnapshot(t *testing.T) {
 	damage := func(change func(data []byte)) (dir string) {
 		dir = withSnapshot(t)
 		paths, _ := filepath.Glob(filepath.Join(dir, "snapshot", "*"))
 		data, _ := os.ReadFile(paths[0])
-		change(data)
+		change(withoutIndex(data))
 		if err := os.WriteFile(paths[0], data, 0o600); err != nil {
 			t.Fatal(err)
 		}
@@ -141,7 +143,7 @@ func TestSnapshotOfAnotherStore(t *testing.T) {
 	if err := cmp.Or(state.Save(&sameSize), os.WriteFile(paths[0], sameSize.Bytes(), 0o600)); err != nil {
 		t.Fatal(err)
 	}
-	if sameSize.Len() != len(original) {
+	if sameSize.Len() != len(withoutIndex(original)) {
 		t.Fatal("the size alone reveals it")
 	}
 
@@ -151,5 +153,10 @@ func TestSnapshotOfAnotherStore(t *testing.T) {
 		if _, err := Open(Config{Dir: dir}); !errors.As(err, new(*DamagedError)) {
 			t.Errorf("with %d CPUs: %v", cpus, err)
 		}
+	}
+
+	plan, err := PlanRepair(dir)
+	if err != nil || plan.Salvage != nil || plan.Close() != nil {
+		t.Errorf("a repair offers the other store's keys: %+v, %v", plan, err)
 	}
 }

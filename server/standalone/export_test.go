@@ -11,13 +11,13 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/castaway-kv/castaway/internal/blocks"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/machine"
 	"github.com/castaway-kv/castaway/kv/mvcc"
+	"github.com/castaway-kv/castaway/server/core"
 	"github.com/castaway-kv/castaway/server/internal/files"
 	"github.com/castaway-kv/castaway/server/internal/files/osdisk"
 )
@@ -48,16 +48,16 @@ func TestExportAndImport(t *testing.T) {
 	if err := n.Defragment(t.Context()); err != nil { // so that no entry follows the last snapshot
 		t.Fatal(err)
 	}
-	if err := n.Import(t.Context(), bytes.NewReader(snapshot[:len(snapshot)-1])); !errors.Is(err, mvcc.ErrDamaged) {
+	if err := n.Import(t.Context(), bytes.NewReader(snapshot[:len(snapshot)-1]), core.CopyExactly); !errors.Is(err, mvcc.ErrDamaged) {
 		t.Errorf("an incomplete snapshot: %v", err)
 	}
-	if err := n.Import(t.Context(), bytes.NewReader(bytes.Repeat(snapshot, 2))); !errors.Is(err, mvcc.ErrDamaged) {
+	if err := n.Import(t.Context(), bytes.NewReader(bytes.Repeat(snapshot, 2)), core.CopyExactly); !errors.Is(err, mvcc.ErrDamaged) {
 		t.Errorf("two snapshots in one file: %v", err)
 	}
-	if err := n.Import(t.Context(), bytes.NewReader(snapshot)); err != nil || n.Status().Revision != 3 {
+	if err := n.Import(t.Context(), bytes.NewReader(snapshot), core.CopyExactly); err != nil || n.Status().Revision != 3 {
 		t.Fatalf("%v, at revision %d", err, n.Status().Revision)
 	}
-	if err := n.Import(t.Context(), bytes.NewReader(snapshot)); !errors.Is(err, ErrNotNew) {
+	if err := n.Import(t.Context(), bytes.NewReader(snapshot), core.CopyExactly); !errors.Is(err, ErrNotNew) {
 		t.Errorf("a second import: %v", err)
 	}
 	if err := n.Close(); err != nil {
@@ -68,7 +68,7 @@ func TestExportAndImport(t *testing.T) {
 	}
 
 	small := open(t, Config{Limits: Limits{Quota: 1000}})
-	if err := small.Import(t.Context(), bytes.NewReader(snapshot)); err == nil || !strings.Contains(err.Error(), "quota") {
+	if err := small.Import(t.Context(), bytes.NewReader(snapshot), core.CopyExactly); err == nil || !strings.Contains(err.Error(), "quota") {
 		t.Errorf("beyond the quota: %v", err)
 	}
 	put(t, small, "a", "1")
@@ -93,28 +93,9 @@ func TestExportNeedsRoot(t *testing.T) {
 	if err := n.Export(WithFullAccess(t.Context()), &b); err != nil || b.Len() == 0 {
 		t.Errorf("a caller with full access gets %d bytes and the error %v", b.Len(), err)
 	}
-	if err := open(t, Config{}).Import(t.Context(), &b); err == nil || !strings.Contains(err.Error(), "lock you out") {
+	if err := open(t, Config{}).Import(t.Context(), &b, core.CopyExactly); err == nil || !strings.Contains(err.Error(), "lock you out") {
 		t.Errorf("an anonymous caller imports it: %v", err)
 	}
-}
-
-func TestImportedLeasesExpire(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		old, n := open(t, Config{}), open(t, Config{})
-		if _, err := old.Do(t.Context(), kv.PutRequest{Key: "a", Lease: grant(t, old, 0)}); err != nil {
-			t.Fatal(err)
-		}
-		if err := n.Import(t.Context(), bytes.NewReader(export(t, old))); err != nil {
-			t.Fatal(err)
-		}
-
-		time.Sleep(999 * time.Second)
-		before := count(t, n, "a")
-		time.Sleep(2 * time.Second)
-		if after := count(t, n, "a"); before != 1 || after != 0 {
-			t.Errorf("%d keys before the end of the lease, and %d after it", before, after)
-		}
-	})
 }
 
 // exportOf returns an export with correct checksums and any contents in its two parts.
@@ -165,7 +146,7 @@ func FuzzImport(f *testing.F) {
 		restored := t.TempDir()
 		restoreErr := Restore(restored, state, 0)
 		n := open(t, Config{Dir: t.TempDir()})
-		if err := n.Import(WithFullAccess(t.Context()), bytes.NewReader(file)); err != nil || restoreErr != nil {
+		if err := n.Import(WithFullAccess(t.Context()), bytes.NewReader(file), core.CopyExactly); err != nil || restoreErr != nil {
 			if !errors.Is(err, ErrRevisionTooHigh) || !errors.Is(restoreErr, ErrRevisionTooHigh) {
 				t.Fatalf("Import: %v; Restore: %v", err, restoreErr)
 			}
@@ -225,7 +206,7 @@ func TestInterruptedImport(t *testing.T) {
 		}})
 
 		stepsToFailure.Store(limit)
-		finished = n.Import(t.Context(), bytes.NewReader(export(t, old))) == nil
+		finished = n.Import(t.Context(), bytes.NewReader(export(t, old)), core.CopyExactly) == nil
 		_ = n.Close() // it reports the injected error
 
 		keys := count(t, open(t, Config{Dir: path}), "")

@@ -75,13 +75,13 @@ func (n *Node) Export(ctx context.Context, w io.Writer) error {
 }
 
 // Import implements server.Node.Import.
-func (n *Node) Import(ctx context.Context, r io.Reader) error {
+func (n *Node) Import(ctx context.Context, r io.Reader, mode core.ImportMode) error {
 	state, err := n.core.LoadExport(frontend.Caller(ctx), r)
 	if err != nil {
 		return err
 	}
 	ctx = context.WithoutCancel(ctx) // an import that has begun can only be ended by stopping the node
-	return n.call(ctx, func(c *core.Core, id uint64) { c.Import(id, state) }).Err
+	return n.call(ctx, func(c *core.Core, id uint64) { c.Import(id, state, mode) }).Err
 }
 
 // ScratchDir returns a directory within the data directory for a temporary file of the given size. The next start

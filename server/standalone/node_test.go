@@ -106,7 +106,7 @@ func TestLimitsAndRestart(t *testing.T) {
 		}
 	}
 
-	c.Limits = Limits{Quota: 1000}
+	c.Limits, c.EtcdSchedule = Limits{Quota: 1000}, true
 	_ = n.Close()
 	n = open(t, c)
 	if _, err := n.Do(t.Context(), kv.PutRequest{Key: "one more"}); !errors.Is(err, kv.ErrNoSpace) {

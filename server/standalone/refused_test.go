@@ -13,6 +13,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/castaway-kv/castaway/server/core"
 	"github.com/castaway-kv/castaway/server/internal/files"
 	"github.com/castaway-kv/castaway/server/internal/files/osdisk"
 )
@@ -174,7 +175,7 @@ func TestOnlyAnImportNeedsItsOldLogRemoved(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	err := n.Import(t.Context(), bytes.NewReader(export(t, open(t, Config{}))))
+	err := n.Import(t.Context(), bytes.NewReader(export(t, open(t, Config{}))), core.CopyExactly)
 	if cause := n.Close(); !errors.Is(err, ErrStopped) || !errors.Is(cause, files.ErrRefused) {
 		t.Errorf("Import returned %v and Close %v, want the refusal to stop the node", err, cause)
 	}
@@ -188,7 +189,7 @@ func TestDamagedCheckpointBesideTheOldLog(t *testing.T) {
 
 	dir := t.TempDir()
 	n := openUntrimmed(t, dir)
-	_ = n.Import(t.Context(), bytes.NewReader(export(t, source))) // it stops the node after inserting the checkpoint
+	_ = n.Import(t.Context(), bytes.NewReader(export(t, source)), core.CopyExactly) // it stops the node after inserting the checkpoint
 	_ = n.Close()
 	n = openUntrimmed(t, dir)
 	put(t, n, "later", "")

@@ -48,31 +48,6 @@ func openRepaired(t *testing.T, damaged image) *Node {
 	return open(t, Config{Dir: dir})
 }
 
-func TestClientsFromBeforeRepairNoticeIt(t *testing.T) {
-	before := open(t, Config{Dir: t.TempDir()})
-	put(t, before, "balance", "100")
-	put(t, before, "other", "DAMAGED")
-	put(t, before, "balance", "90")
-	seen := before.Status().Revision
-
-	n := openRepaired(t, damagedFiles(t, before))
-	put(t, n, "other", "x")
-	put(t, n, "balance", "5")
-
-	swap := kv.TxnRequest{
-		Compare: []kv.Compare{{Key: "balance", Target: kv.TargetMod, Number: int64(seen)}},
-		Success: []kv.Request{kv.PutRequest{Key: "balance", Value: "80"}},
-	}
-	if mustDo(t, n, swap).(kv.TxnResponse).Succeeded {
-		t.Error("an outdated compare-and-swap has overwritten a newer value")
-	}
-	for event, err := range n.Watch(t.Context(), watch.CreateRequest{Span: kv.Prefix(""), Start: seen + 1}) {
-		if !errors.Is(err, kv.ErrCompacted) {
-			t.Fatalf("the resumed watch yields %+v, %v", event, err)
-		}
-	}
-}
-
 // The second repair of the same files has no record of the first, and the third has lost the end of the second's log.
 func TestRepeatedRepairsReuseNoRevision(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

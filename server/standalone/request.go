@@ -49,7 +49,7 @@ func (n *Node) explainLimit(err error) error {
 		return fmt.Errorf("%w: the maximum is %d seconds", err, int64(kv.MaxTTL))
 	case errors.Is(err, kv.ErrNoSpace) && limits.Quota >= 0:
 		return fmt.Errorf("%w: the store has %d bytes, and Config.Limits.Quota is %d; delete keys or raise "+
-			"the quota, or, if this write fits beside them, free disk space or disarm the alarm NOSPACE",
+			"the quota, or, if this write fits beside them, free disk space",
 			err, n.Status().Size, limits.Quota)
 	}
 	return err

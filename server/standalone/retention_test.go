@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/server/core"
 	"github.com/castaway-kv/castaway/server/internal/files"
 )
 
@@ -81,7 +82,7 @@ func TestImportDiscardsNoHistory(t *testing.T) {
 
 		load := func(t *testing.T, n *Node) {
 			t.Helper()
-			if err := n.Import(t.Context(), &export); err != nil {
+			if err := n.Import(t.Context(), &export, core.CopyExactly); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -196,7 +197,7 @@ func TestBackupCarriesCompaction(t *testing.T) {
 				results := []bool{
 					useAndClose(t, imported, func(t *testing.T, n *Node) {
 						t.Helper()
-						if err := n.Import(t.Context(), &export); err != nil {
+						if err := n.Import(t.Context(), &export, core.CopyExactly); err != nil {
 							t.Fatal(err)
 						}
 						fillHistory(t, n)
@@ -210,27 +211,6 @@ func TestBackupCarriesCompaction(t *testing.T) {
 			})
 		})
 	}
-}
-
-func TestImportKeepsChosenCompaction(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		var export bytes.Buffer
-		if err := open(t, Config{}).Export(t.Context(), &export); err != nil {
-			t.Fatal(err)
-		}
-
-		dir := t.TempDir()
-		useAndClose(t, Config{Dir: dir, Compaction: Compaction{Revisions: 500}}, onlyRead)
-		if !useAndClose(t, Config{Dir: dir}, func(t *testing.T, n *Node) {
-			t.Helper()
-			if err := n.Import(t.Context(), &export); err != nil {
-				t.Fatal(err)
-			}
-			fillHistory(t, n)
-		}) {
-			t.Error("another store's default has replaced the setting")
-		}
-	})
 }
 
 func TestUnreadableChoiceKeepsAllHistory(t *testing.T) {

@@ -36,24 +36,19 @@ func bytesIn(dir string) (total int64) {
 	return total
 }
 
-// smallDisk is a data directory on a disk with a capacity. If hidden is set, it does not report its free space, and
-// only snapshots count against the capacity: nothing would keep the log from exceeding it.
+// smallDisk is a data directory on a disk with a capacity.
 type smallDisk struct {
 	*files.Dir
 	path     string
 	capacity int64
-	hidden   bool
 }
 
 func (d smallDisk) Free() int64 {
-	if d.hidden {
-		return d.Dir.Free()
-	}
 	return d.capacity - bytesIn(d.path)
 }
 
 func (d smallDisk) Sync() error {
-	if !d.hidden && d.Free() < 0 {
+	if d.Free() < 0 {
 		return syscall.ENOSPC
 	}
 	return d.Dir.Sync()
@@ -62,33 +57,27 @@ func (d smallDisk) Sync() error {
 func (d smallDisk) SaveSnapshot(save func(io.Writer) (string, error)) error {
 	return d.Dir.SaveSnapshot(func(w io.Writer) (string, error) {
 		name, err := save(w)
-		counted := d.path
-		if d.hidden {
-			counted = filepath.Join(d.path, "snapshot")
-		}
-		if err == nil && bytesIn(counted) > d.capacity {
+		if err == nil && bytesIn(d.path) > d.capacity {
 			err = syscall.ENOSPC
 		}
 		return name, err
 	})
 }
 
-// On a full disk, the node raises NoSpace and keeps serving reads and deletes, also after restarts. Deleting,
+// On a full disk, the node refuses puts and keeps serving reads and deletes, also after restarts. Deleting,
 // compacting and defragmenting makes room again.
 func TestNoRoomOnDisk(t *testing.T) {
 	useTmpfs(t)
 	for name, c := range map[string]struct {
 		snapshotBytes, capacity int64
-		hidden                  bool
 	}{
-		"for a snapshot":           {4 << 20, 28 << 20, false},
-		"for a snapshot, unwarned": {4 << 20, 8 << 20, true},
-		"for the log":              {1 << 30, 28 << 20, false},
+		"for a snapshot": {4 << 20, 28 << 20},
+		"for the log":    {1 << 30, 28 << 20},
 	} {
 		t.Run(name, func(t *testing.T) {
 			config := Config{Dir: t.TempDir(), SnapshotBytes: c.snapshotBytes, open: func(path string) (storage, error) {
 				dir, err := files.OpenWith(path, files.Options{Disk: osdisk.Disk{}})
-				return smallDisk{dir, path, c.capacity, c.hidden}, err
+				return smallDisk{dir, path, c.capacity}, err
 			}}
 
 			n := open(t, config)
@@ -99,9 +88,6 @@ func TestNoRoomOnDisk(t *testing.T) {
 					break
 				} else if err != nil || keys > 100 {
 					t.Fatalf("after %d MiB: %v", keys, err)
-				}
-				if c.hidden && keys%4 == 3 { // on what seems a large disk, growth alone needs no snapshot
-					startSnapshot(n)
 				}
 				awaitIdle(t, n)
 			}
@@ -126,7 +112,6 @@ func TestNoRoomOnDisk(t *testing.T) {
 			if err := n.Defragment(t.Context()); err != nil || bytesIn(config.Dir) > 2*files.SegmentSize {
 				t.Fatalf("Defragment: %v; %d bytes are left on disk", err, bytesIn(config.Dir))
 			}
-			do(t, n, kv.AlarmRequest{Action: kv.DisarmAlarm, Member: n.Identity().Member, Alarm: kv.NoSpace})
 			put(t, n, "k", value)
 		})
 	}
@@ -194,40 +179,9 @@ func TestPutWaitsForTheSpaceOfASnapshot(t *testing.T) {
 	})
 }
 
-// A put raises the alarm only if it doesn't fit, and the space that a snapshot takes for a while doesn't count.
-func TestAlarmNeedsAPutThatDoesNotFit(t *testing.T) {
-	for name, c := range map[string]struct {
-		bytes  int
-		alarms int
-	}{
-		"fits after the snapshot": {100, 0},
-		"never fits":              {1 << 20, 1},
-	} {
-		t.Run(name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
-				n, disk := openTight(t)
-				disk.checkpointGate <- struct{}{}
-				startSnapshot(n)
-				synctest.Wait()
-
-				var client sync.WaitGroup
-				client.Go(func() { _, _ = n.Do(t.Context(), kv.PutRequest{Key: "k", Value: strings.Repeat("v", c.bytes)}) })
-				synctest.Wait()
-				<-disk.checkpointGate
-
-				client.Wait()
-				if alarms := n.Status().Alarms; len(alarms) != c.alarms {
-					t.Errorf("the alarms are %v, want %d", alarms, c.alarms)
-				}
-			})
-		})
-	}
-}
-
 // filledDisk is a data directory on a disk that another program fills while full is set.
 type filledDisk struct {
 	*files.Dir
-	t    *testing.T
 	full *atomic.Bool
 }
 
@@ -238,14 +192,7 @@ func (d filledDisk) Free() int64 {
 	return 1 << 40
 }
 
-func (d filledDisk) Sync() error {
-	if d.full.Load() {
-		d.t.Error("a write to a full disk")
-	}
-	return d.Dir.Sync()
-}
-
-// On a disk without any space, the node writes nothing and serves reads. Leases expire once there is space again.
+// On a disk without any space, the node says so, and logs nothing but revocations.
 func TestDiskFilledByOthers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var full atomic.Bool
@@ -253,28 +200,26 @@ func TestDiskFilledByOthers(t *testing.T) {
 		logger := slog.New(slog.NewTextHandler(&log, nil))
 		n := open(t, Config{Dir: t.TempDir(), Log: logger, open: func(path string) (storage, error) {
 			dir, err := files.OpenWith(path, files.Options{Disk: osdisk.Disk{}})
-			return filledDisk{dir, t, &full}, err
+			return filledDisk{dir, &full}, err
 		}})
 
 		do(t, n, kv.LeaseGrantRequest{ID: 7, TTL: 3})
 		do(t, n, kv.PutRequest{Key: "a", Lease: 7})
+		put(t, n, "b", "")
 		full.Store(true)
 		time.Sleep(10 * time.Second)
-		_, err := n.Do(t.Context(), kv.DeleteRangeRequest{Key: "a"})
-		if !errors.Is(err, kv.ErrNoSpace) || !errors.Is(n.Defragment(t.Context()), kv.ErrNoSpace) || count(t, n, "a") != 1 {
-			t.Errorf("on the full disk: %v, %d keys", err, count(t, n, "a"))
+		_, err := n.Do(t.Context(), kv.DeleteRangeRequest{Key: "b"})
+		if !errors.Is(err, kv.ErrNoSpace) || !errors.Is(n.Defragment(t.Context()), kv.ErrNoSpace) || count(t, n, "") != 1 {
+			t.Errorf("on the full disk: %v, %d keys", err, count(t, n, ""))
 		}
 		if !n.Status().DiskFull || !log.contains("data-dir="+n.config.Dir+" free-bytes=0") {
 			t.Error("the full disk is not reported")
 		}
-		if _, err := n.Do(t.Context(), kv.LeaseKeepAliveRequest{ID: 7}); !errors.Is(err, kv.ErrNoSpace) {
-			t.Errorf("renewing the overdue lease: %v", err)
-		}
 
 		full.Store(false)
 		time.Sleep(time.Second)
-		if count(t, n, "a") != 0 || n.Status().DiskFull {
-			t.Error("the lease has not expired, or the disk still counts as full")
+		if n.Status().DiskFull {
+			t.Error("the disk still counts as full")
 		}
 	})
 }

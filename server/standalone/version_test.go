@@ -168,7 +168,7 @@ func TestInterruptedRestoreOfUnknownVersionIsLeftAlone(t *testing.T) {
 func TestExportOfUnknownVersionIsRefused(t *testing.T) {
 	for _, header := range snapshotHeaders {
 		n := open(t, Config{Dir: t.TempDir()})
-		expectUnknownVersion(t, header, n.Import(WithFullAccess(t.Context()), bytes.NewReader(futureExport(t, header))))
+		expectUnknownVersion(t, header, n.Import(WithFullAccess(t.Context()), bytes.NewReader(futureExport(t, header)), core.CopyExactly))
 		if _, err := n.Do(t.Context(), kv.PutRequest{Key: "k"}); err != nil || n.Status().Revision != 2 {
 			t.Errorf("after the refusal: revision %d, %v", n.Status().Revision, err)
 		}

@@ -85,7 +85,7 @@ func (s *session) receive(id uint32, message []byte) {
 	case nodewire.Export:
 		s.export(id)
 	case nodewire.Import:
-		s.importSnapshot(id, c.Snapshot, c.Replace)
+		s.importSnapshot(id, c.Snapshot, core.ImportMode(c.ImportMode))
 	case nodewire.Hold:
 		s.core.Hold(c.Reader, c.Revision)
 		s.send(id, nodewire.Reply{})
@@ -140,19 +140,19 @@ func (s *session) export(id uint32) {
 	s.send(id, nodewire.Reply{Snapshot: new(snapshot.String())})
 }
 
-func (s *session) importSnapshot(id uint32, snapshot string, replace bool) {
+func (s *session) importSnapshot(id uint32, snapshot string, mode core.ImportMode) {
 	growMemory(len(snapshot))
 	state, err := s.core.LoadExport(auth.Caller{}, strings.NewReader(snapshot))
-	switch {
-	case err != nil:
+	if err != nil {
 		s.sendError(id, err, false)
-	case replace:
+		return
+	}
+
+	if mode != core.CopyExactly {
 		// The holders lose their locks anyway, and keys that nobody releases would block the next ones.
 		_, _ = state.Apply(0, kv.DeleteRangeRequest{Span: kv.Prefix(lockPrefix)}) // it can't fail
-		s.core.Replace(uint64(id), state)
-	default:
-		s.core.Import(uint64(id), state)
 	}
+	s.core.Import(uint64(id), state, mode)
 }
 
 func (s *session) status() *nodewire.Status {

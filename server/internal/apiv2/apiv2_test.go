@@ -30,7 +30,7 @@ type client struct {
 
 func start(t *testing.T, c server.Config) client {
 	t.Helper()
-	c.ElectionTimeout = time.Second / 2
+	c.ElectionTimeout, c.NoDeadlines = time.Second/2, true
 	n, err := server.Open(c)
 	if err != nil {
 		t.Fatal(err)

@@ -25,6 +25,10 @@ type volumeLog struct {
 	filePath            string
 	size, allocatedSize int64
 	held                Held
+
+	// pendingFile and pendingOffset say where the records since the last Sync or Flush begin, if there are any.
+	pendingFile   string
+	pendingOffset int64
 }
 
 // Append writes records to the WAL. They are durable after the next Sync. It starts a new WAL directory (volume) after
@@ -77,6 +81,9 @@ func appendRecord(b []byte, r *wal.Encoded) []byte {
 // write appends a batch of the given size to the newest file, and begins the next file if that one is full.
 func (d *Dir) write(records []wal.Encoded, size int64) (err error) {
 	v := &d.log
+	if v.pendingFile == "" {
+		v.pendingFile, v.pendingOffset = v.filePath, v.size
+	}
 	if err := v.writeRecords(records); err != nil {
 		return err
 	}
@@ -210,7 +217,11 @@ func (d *Dir) Flush() error {
 		if d.log.file == nil {
 			return nil
 		}
-		return d.log.file.Flush()
+		err := d.log.file.Flush()
+		if err == nil {
+			d.log.pendingFile = ""
+		}
+		return err
 	})
 }
 
@@ -219,14 +230,14 @@ func (d *Dir) Sync() error { return d.commit("syncing the log", d.sync) }
 
 func (d *Dir) sync() error {
 	v := &d.log
-	if v.file == nil {
-		return nil
+	if v.file != nil {
+		v.allocateAhead()
+		if err := d.step("sync", v.file.Sync); err != nil {
+			return err
+		}
 	}
 
-	v.allocateAhead()
-	if err := d.step("sync", v.file.Sync); err != nil {
-		return err
-	}
+	// After CutBack, there can be new names without an open file.
 	if v.hasNewName {
 		if err := d.syncDirs(v.path); err != nil {
 			return err
@@ -237,7 +248,7 @@ func (d *Dir) sync() error {
 			return err
 		}
 	}
-	v.hasNewName, v.isNew = false, false
+	v.hasNewName, v.isNew, v.pendingFile = false, false, ""
 	return nil
 }
 

@@ -10,17 +10,21 @@ import (
 
 // InsertCheckpoint atomically and durably adds a record from wal.Checkpoint to the log, in the volume named after
 // the record's number. The record that split the log must have been synced. Appends and syncs continue meanwhile.
+//
+// If it lacks descriptors, the record may be in place, and the call must be repeated. After another shortage, it isn't.
 func (d *Dir) InsertCheckpoint(checkpoint wal.Encoded) error {
-	return d.mutate("inserting a checkpoint", func() error {
-		volume := d.join(logDir, volumeName(checkpoint.Number))
-		if err := d.stepOn("make", d.makeDirs, volume); err != nil {
+	return d.mutate("inserting a checkpoint", func() (err error) {
+		volume, name := d.join(logDir, volumeName(checkpoint.Number)), checkpointFile(checkpoint.Number)
+		if d.exists(d.join(name)) {
+			err = d.syncDirs(volume)
+		} else if err = d.stepOn("make", d.makeDirs, volume); err == nil {
+			err = d.writeFile(name, appendRecord(nil, &checkpoint))
+		}
+		if err != nil {
 			return err
 		}
 
-		if err := d.writeFile(checkpointFile(checkpoint.Number), appendRecord(nil, &checkpoint)); err != nil {
-			return err
-		}
-		d.setNeeded(d.join(checkpointFile(checkpoint.Number)), true)
+		d.setNeeded(d.join(name), true)
 		return d.stepOn("sync name", d.disk.SyncDir, d.join(logDir))
 	})
 }

@@ -44,7 +44,7 @@ var ownEntries = []struct {
 
 // Dir is the data directory of one member. Its methods form two groups, and one call from each can run at a time:
 //
-//   - Load, Truncate, Append, Flush, Sync, Mark, WriteFile, and WriteOptional
+//   - Load, Truncate, Append, Flush, Sync, CutBack, Mark, WriteFile, and WriteOptional
 //   - SaveSnapshot, InsertCheckpoint, Trim, and RemoveSnapshots
 //
 // The methods that only read can run beside both, and Close beside none.
@@ -67,7 +67,7 @@ type Dir struct {
 	mu sync.Mutex
 	// needed holds the paths of the log's files and of the snapshots.
 	needed map[string]bool
-	// err is the first error of a write or a sync. It is permanent.
+	// err is the first error of a write or a sync. It is permanent, and never a shortage.
 	err error
 }
 
@@ -164,7 +164,7 @@ func (d *Dir) restrictAccess() {
 }
 
 // mutate runs the write operation f unless the directory is closed, has failed, or has lost its lock. If f fails, this
-// and all later calls return its error, prefixed with opName.
+// and all later calls return its error, prefixed with opName, unless that is a shortage.
 func (d *Dir) mutate(opName string, f func() error) error {
 	if err := d.checkWritable(opName); err != nil {
 		return err
@@ -188,8 +188,13 @@ func (d *Dir) checkWritable(opName string) error {
 // failure returns the permanent error, if there is one.
 func (d *Dir) failure() error { return d.recordError("", nil) }
 
-// recordError makes err permanent unless it is nil or there is such an error already, and returns d.err.
+// recordError returns a shortage as it is. It makes any other err permanent, unless it is nil or there is such an error
+// already, and returns d.err.
 func (d *Dir) recordError(opName string, err error) error {
+	if IsShortage(err) {
+		return err
+	}
+
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if err != nil && d.err == nil {

@@ -39,7 +39,8 @@
 // After a failed write or sync, the content of the disk is unknown. So the error is permanent: all other methods return
 // it too, until the directory is opened again. After a failed sync, the operating system may still return data that is
 // not on the disk, and never write it. So Load writes it once more. A refused rename or removal is different,
-// because it leaves the disk as it was; see ErrRefused.
+// because it leaves the disk as it was; see ErrRefused. So is a lack of space, inodes, or descriptors, after which
+// [Dir.CutBack] makes the end of the log known again; see [IsShortage].
 //
 // # Replacing the store
 //

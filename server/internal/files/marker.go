@@ -114,6 +114,11 @@ func (d *Dir) advanceMarker(m Marker) error {
 		return nil
 	}
 
+	if d.traits.InBrowser && d.marker != (Marker{}) { // a shortage may have interrupted the last replacement
+		if err := d.keepMarker(); err != nil {
+			return err
+		}
+	}
 	if err := d.writeFile(MarkerFile, m.encode()); err != nil {
 		return err
 	}

@@ -6,7 +6,6 @@ import (
 	"io"
 	"slices"
 	"strings"
-	"syscall"
 
 	"github.com/castaway-kv/castaway/internal/say"
 )
@@ -41,8 +40,8 @@ func isPartialSnapshot(name string) bool {
 const TrialName = "trial" + partSuffix
 
 // SaveSnapshot writes a snapshot that is either complete and durable or absent. save writes the contents and returns
-// the snapshot's name, which may depend on them. An existing snapshot with the same name is replaced. If the disk is
-// full, or save returns ErrAborted, the error matches ErrAborted and the directory remains usable.
+// the snapshot's name, which may depend on them. An existing snapshot with the same name is replaced. After a
+// shortage, or if save returns ErrAborted, the error matches ErrAborted and the directory remains usable.
 func (d *Dir) SaveSnapshot(save func(w io.Writer) (name string, err error)) error {
 	if err := d.checkWritable("saving a snapshot"); err != nil {
 		return err
@@ -55,31 +54,38 @@ func (d *Dir) SaveSnapshot(save func(w io.Writer) (name string, err error)) erro
 		defer file.Close() //nolint:errcheck // it is only still open after an error
 		name, err = d.writeSnapshot(file, save)
 	}
-	if errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) {
-		err = say.Errorf("%w: %w", ErrAborted, err)
-	}
-	if errors.Is(err, ErrAborted) || (err == nil && name == TrialName) {
-		if file != nil {
-			_ = file.Close() // its contents don't matter
-		}
-		_ = d.disk.Remove(path) // if this fails, the next snapshot overwrites it
-		return err
-	}
-
-	return d.mutate("saving a snapshot", func() error {
-		// Any other error of writeSnapshot is returned from here, so that it becomes permanent.
-		if err != nil {
+	if err == nil && name != TrialName {
+		if err = d.publishSnapshot(file, path, name); !IsShortage(err) {
 			return err
 		}
+	}
+
+	if LacksDescriptors(err) || lacksSpace(err) { // even in a sync, because nothing depends on this file
+		err = say.Errorf("%w: %w", ErrAborted, err)
+	}
+	if err != nil && !errors.Is(err, ErrAborted) {
+		return d.recordError("saving a snapshot", err)
+	}
+	if file != nil {
+		_ = file.Close() // its contents don't matter
+	}
+	_ = d.disk.Remove(path) // if this fails, the next snapshot overwrites it
+	return err
+}
+
+// publishSnapshot gives the complete snapshot at path its name.
+func (d *Dir) publishSnapshot(file Writer, path, name string) error {
+	return d.mutate("saving a snapshot", func() error {
 		to, err := d.snapshotFile(name)
 		if err != nil {
 			return err
 		}
-		if err := d.publish(file, path, to); err != nil {
-			return err
+
+		if err = d.publish(file, path, to); IsShortage(err) {
+			_ = d.disk.Remove(to) // if it was being imported, a repair must not find it
 		}
-		d.setNeeded(to, true)
-		return nil
+		d.setNeeded(to, err == nil)
+		return err
 	})
 }
 

@@ -65,7 +65,8 @@ func (d *Dir) Load(accept func(Log) error) error {
 // page cache.
 func (d *Dir) syncLoaded(l *Log) error {
 	if n := len(l.Files); n > 0 {
-		if err := d.step("rewrite", func() error { return d.rewrite(l.Files[n-1], l.newest) }); err != nil {
+		written := trimAllocated(l.newest) // the rest may be a hole, for which a full disk has no room
+		if err := d.step("rewrite", func() error { return d.rewrite(l.Files[n-1], written) }); err != nil {
 			return err
 		}
 	}

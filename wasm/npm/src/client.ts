@@ -197,6 +197,11 @@ export function randomId(): number {
   return new DataView(bytes.buffer).getUint32(0);
 }
 
+/** Returns the ID for the lease of a `ttl`. The caller chooses it, because its puts have to name the lease. */
+export function randomLeaseId(): string {
+  return String((BigInt(randomId()) << 31n) ^ BigInt(randomId()));
+}
+
 /** The signals of jsdom 20, which Jest 29 uses, lack this method. */
 export function throwIfAborted(signal: AbortSignal | undefined): void {
   if (signal?.aborted) throw signal.reason;

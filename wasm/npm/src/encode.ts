@@ -36,12 +36,16 @@ const RequestKind = {
   keepAlive: 8,
   timeToLive: 9,
   leases: 10,
+  timed: 15,
 } as const;
 
 // These lists are in the order of the enums in package kv.
 const SORT_TARGETS = ["key", "version", "createRevision", "modRevision", "value"];
 const COMPARE_TARGETS = ["version", "createRevision", "modRevision", "value", "lease"];
 const OPERATORS = ["=", ">", "<", "!="];
+
+/** In the order of core.ImportMode. */
+const IMPORT_MODES = ["new", "replace", "exactCopy"] as const;
 
 /** As kv.MaxTxnOps. The limit also ends the encoding of a transaction that contains itself. */
 const MAX_NESTING = 128;
@@ -323,6 +327,21 @@ function request(isRepeatable: boolean, write: () => void): Call {
   return { bytes: writer.finish(), isRepeatable };
 }
 
+/** The leases that are granted with a write, and that end with their last key. It maps each TTL to the ID of its lease. */
+export type TtlLeases = ReadonlyMap<number, string>;
+
+/** Calls `write`, and wraps the request that it writes in a kv.TimedRequest if there are leases. */
+function withLeases<Result>(leases: TtlLeases | undefined, write: () => Result): Result {
+  if (!leases?.size) return write();
+  writer.integer(RequestKind.timed);
+  for (const [ttl, id] of leases)
+    writer.integer(2).integer(RequestKind.grant).field(1, BigInt(id)).field(2, ttl).integer(0);
+  writer.integer(3);
+  const result = write();
+  writer.integer(0);
+  return result;
+}
+
 /** Encodes a request with at most two integer fields. */
 function simpleRequest(isRepeatable: boolean, kind: number, first?: number | bigint, second?: number): Call {
   return request(isRepeatable, () => writer.integer(kind).field(1, first).field(2, second).integer(0));
@@ -338,15 +357,17 @@ export const encode = {
       writer.integer(0);
     }),
   put: (key: Data, value: Data, lease?: string) => request(false, () => writePut(key, value, lease)),
+  putWithTtl: (key: Data, value: Data, ttl: number, lease: string) =>
+    request(false, () => withLeases(new Map([[ttl, lease]]), () => writePut(key, value, lease))),
   delete: (span: Span) => request(false, () => writeDelete(span)),
-  txn(txn: Transaction): Call {
+  txn(txn: Transaction, leases?: TtlLeases): Call {
     writer.begin(CallKind.request);
-    const canWrite = writeTxn(txn, 0);
+    const canWrite = withLeases(leases, () => writeTxn(txn, 0));
     return { bytes: writer.finish(), isRepeatable: !canWrite };
   },
   compact: (revision: number) =>
     simpleRequest(false, RequestKind.compact, checkInteger("revision", revision, 1)),
-  grant: (ttl: number, id = 0n) => simpleRequest(false, RequestKind.grant, id, checkInteger("ttl", ttl, 1)),
+  grant: (ttl: number) => simpleRequest(false, RequestKind.grant, 0, checkInteger("ttl", ttl, 1)),
   revoke: (id: string) => simpleRequest(false, RequestKind.revoke, BigInt(id)),
   keepAlive: (id: string) => simpleRequest(true, RequestKind.keepAlive, BigInt(id)),
   timeToLive: (id: string) => simpleRequest(true, RequestKind.timeToLive, BigInt(id), 1),
@@ -362,13 +383,14 @@ export const encode = {
     bytes: writer.begin(CallKind.release).integer(reader).finish(),
     isRepeatable: true,
   }),
-  import(data: Uint8Array | ArrayBuffer, replace: boolean): Call {
+  import(data: Uint8Array | ArrayBuffer, mode: (typeof IMPORT_MODES)[number]): Call {
     const isBuffer = Object.prototype.toString.call(data) === "[object ArrayBuffer]"; // of any realm
     const snapshot = isBuffer ? new Uint8Array(data) : data;
     if (!isBytes(snapshot))
       throw invalidArgument("snapshot", "a Uint8Array, an ArrayBuffer, or a Blob", snapshot);
     // A snapshot is larger than the writer's buffer may become.
-    const header = writer.begin(CallKind.import).integer(Number(replace)).integer(snapshot.length).finish();
+    writer.begin(CallKind.import).integer(IMPORT_MODES.indexOf(mode));
+    const header = writer.integer(snapshot.length).finish();
     const bytes = new Uint8Array(header.length + snapshot.length);
     bytes.set(header);
     bytes.set(snapshot, header.length);

@@ -49,8 +49,9 @@ export class LockLostError extends StoreError {
 }
 
 /**
- * The store has reached its quota, or the disk is full. Reads and deletions still work. Call `reclaimSpace` to allow
- * other writes again.
+ * A write doesn't fit the quota or the disk, or the system is out of inodes or file descriptors. The store accepts the
+ * next write that fits. To make room, delete keys and call `reclaimSpace`. A read only throws this error if it would
+ * return an expired key whose deletion can't be saved.
  */
 export class NoSpaceError extends StoreError {
   override name = "NoSpaceError";

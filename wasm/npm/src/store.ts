@@ -1,6 +1,6 @@
 /// <reference lib="esnext.disposable" preserve="true" />
 import { bindDispose, bindMethods } from "./bind.ts";
-import { Client, randomId, throwIfAborted } from "./client.ts";
+import { Client, randomId, randomLeaseId, throwIfAborted } from "./client.ts";
 import type { Connect } from "./connection.ts";
 import { asBytes, asString, type Decoding, decodeError, decodeKeyValue, Reader } from "./decode.ts";
 import {
@@ -198,13 +198,10 @@ export class Store<T extends Data = string> {
     return this.#read(call, await this.#call(call, options, PUT_FIELDS)).result() as PutResult;
   }
 
-  /** Chooses the lease's ID itself, because a put that waited for the grant could be overtaken by later writes. */
   async #putWithTtl(key: Data, value: Data, options: PutOptions & CallOptions): Promise<PutResult> {
     checkLeaseOptions(options);
-    const id = (BigInt(randomId()) << 31n) ^ BigInt(randomId());
-    const calls = [encode.grant(options.ttl as number, id), encode.put(key, value, String(id))];
-    const [, reply] = await Promise.all(calls.map((call) => this.#send(call, options, PUT_FIELDS)));
-    return reply?.result() as PutResult;
+    const call = encode.putWithTtl(key, value, options.ttl as number, randomLeaseId());
+    return (await this.#send(call, options, PUT_FIELDS)).result() as PutResult;
   }
 
   /** Deletes a key, or every key in a range, in a single revision. */
@@ -326,7 +323,7 @@ export class Store<T extends Data = string> {
   }
 
   /**
-   * Discards all history and frees its disk space, allowing writes again after a NoSpaceError. The disk must have room
+   * Discards all history and frees its disk space, which makes room after a NoSpaceError. The disk must have room
    * for one copy of the remaining keys. The history might be discarded even if the call fails.
    */
   async reclaimSpace(options: CallOptions = {}): Promise<void> {
@@ -344,18 +341,22 @@ export class Store<T extends Data = string> {
   /**
    * Atomically loads the result of `exportSnapshot`. If the snapshot is damaged or doesn't fit, the store stays as it is.
    *
-   * A new store becomes an exact copy. Any other store needs `replace`, which raises all of the snapshot's revisions above
-   * the store's own. A comparison with an earlier revision then fails, and watches throw CompactedError. Await the
-   * call before you write again, because it first has to read a Blob.
+   * A store that has been written to needs `replace`. Unless you pass `exactCopy`, the snapshot's revisions are raised
+   * above any that a client can have seen, in this store or in a lost one. A comparison with an earlier revision then
+   * fails, and watches throw CompactedError. Await the call before you write again, because it first has to read a Blob.
    */
   async importSnapshot(
     snapshot: Uint8Array | ArrayBuffer | Blob,
     options: ImportOptions & CallOptions = {},
   ): Promise<void> {
-    const { replace = false } = options;
+    const { replace = false, exactCopy = false } = options;
     if (typeof replace !== "boolean") throw invalidArgument("replace", "true or false", replace);
+    if (typeof exactCopy !== "boolean") throw invalidArgument("exactCopy", "true or false", exactCopy);
+    if (replace && exactCopy) throw new TypeError("options: expected replace or exactCopy, found both");
+
+    const mode = replace ? "replace" : exactCopy ? "exactCopy" : "new";
     const bytes = isBlob(snapshot) ? await snapshot.arrayBuffer() : snapshot;
-    await this.#send(encode.import(bytes, replace), options, ["replace", "signal"]);
+    await this.#send(encode.import(bytes, mode), options, ["replace", "exactCopy", "signal"]);
   }
 
   /** Returns the store's revisions, size, and quota, and whether its files are safe from eviction. */
@@ -381,7 +382,11 @@ export class Store<T extends Data = string> {
   }
 
   #handle(): Handle<T> {
-    return { store: this, name: this.#name, decode: this.#decode, client: this.#client };
+    const commit: Handle<T>["commit"] = async (txn, leases, signal) => {
+      const reply = await this.#send(encode.txn(txn, leases), { signal }, ["signal"], asBytes);
+      return reply.result() as TxnResult<Uint8Array>;
+    };
+    return { store: this, name: this.#name, decode: this.#decode, client: this.#client, commit };
   }
 
   #lease(id: bigint): Lease<T> {

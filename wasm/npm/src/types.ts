@@ -83,7 +83,10 @@ export interface PutOptions {
    * this option detaches the key from its previous lease.
    */
   lease?: string | undefined;
-  /** Deletes the key after this many seconds, unless it's written again. The key gets a lease of its own for that. */
+  /**
+   * Deletes the key after this many seconds, unless it's written again. The key gets a lease for that, which ends as soon
+   * as it has no keys. Keys that one `transact` writes with the same `ttl` share a lease, so they expire together.
+   */
   ttl?: number | undefined;
 }
 
@@ -136,6 +139,11 @@ export interface Fence {
 export interface ImportOptions {
   /** Replaces the contents of a store that has been written to. The default is false. */
   replace?: boolean | undefined;
+  /**
+   * Keeps the snapshot's revisions, so the store will reuse those of any writes that followed the snapshot. This needs a
+   * new store. The default is false.
+   */
+  exactCopy?: boolean | undefined;
 }
 
 /** Options for `store.watch`. */

@@ -33,8 +33,9 @@ describe("importSnapshot with replace", () => {
     await db.importSnapshot(backup, { replace: true });
     await expect(watch.next()).rejects.toThrow(castaway.CompactedError);
     await expect(other.watch("k", { from: 4 }).next()).rejects.toThrow(castaway.CompactedError);
-    expect(await other.get("k")).toMatchObject({ value: "theirs", createRevision: 6, modRevision: 7 });
-    expect((await other.get("k", { revision: 6 }))?.value).toBe("first");
+    const { value, createRevision = 0, modRevision } = (await other.get("k")) ?? {};
+    expect([value, modRevision]).toEqual(["theirs", createRevision + 1]);
+    expect((await other.get("k", { revision: createRevision }))?.value).toBe("first");
     const stale = await other.txn({ compare: [{ key: "k", modRevision: seen?.modRevision ?? 0 }] });
     expect(stale.succeeded).toBe(false);
   });
@@ -51,11 +52,17 @@ describe("importSnapshot with replace", () => {
     expect(await db.get("k")).toMatchObject({ value: "current", modRevision: 3 });
   });
 
-  test("revisions grow slowly although each backup is restored", async () => {
-    const [db] = await twoTabs();
-    await db.put("k", "v");
-    for (let i = 0; i < 60; i++) await db.importSnapshot(await db.exportSnapshot(), { replace: true });
-    expect((await db.status()).revision).toBeLessThan(200);
+  test.for([{}, { replace: true }])("a new store continues above the lost one, with %j", async (options) => {
+    const [lost, db] = [await castaway.open(), await castaway.open()];
+    await lost.put("k", "saved");
+    const backup = await lost.exportSnapshot();
+    for (let i = 0; i < 5; i++) await lost.importSnapshot(await lost.exportSnapshot(), { replace: true });
+    const fence = await lost.lock("l", { ttl: 5 }, (lock) => lock.fence.createRevision);
+    await lost.close();
+
+    await db.importSnapshot(backup, options);
+    expect((await db.get("k"))?.createRevision).toBeGreaterThan(fence);
+    await db.close();
   });
 });
 
@@ -417,7 +424,7 @@ test("ttl gives a key a lease, which later updates leave alone", async () => {
   expect(await db.leases()).toHaveLength(4);
 });
 
-test("a put with a ttl keeps its place among the writes, and a conflict leaves no lease", async () => {
+test("a put with a ttl keeps its place among the writes, and no lease outlasts its keys", async () => {
   const [db] = await twoTabs();
   await Promise.all([
     db.put("a", "1", { ttl: 60 }),
@@ -428,8 +435,15 @@ test("a put with a ttl keeps its place among the writes, and a conflict leaves n
   const claim = () => db.transact(async (tx) => (await tx.get("c")) ?? tx.put("c", "3", { ttl: 60 }));
   await Promise.all(Array.from({ length: 20 }, claim));
   expect(await contents(db)).toBe("a=2 c=3");
-  expect(await db.leases()).toHaveLength(3);
+  expect(await db.leases()).toHaveLength(1);
   await Promise.all([db.put("d", "", { ttl: 60 }), db.close()]);
+});
+
+test("the keys that a transaction writes with one ttl share a lease", async () => {
+  const [db] = await twoTabs();
+  await db.transact((tx) => [..."abc"].forEach((key) => void tx.put(key, "", { ttl: key === "b" ? 5 : 60 })));
+  const leases = await Promise.all((await db.leases()).map((lease) => lease.timeToLive()));
+  expect(leases.map(({ keys, grantedTtl }) => `${keys} ${grantedTtl}`)).toEqual(["b 5", "a,c 60"]);
 });
 
 test("await using revokes a lease", async () => {

@@ -172,7 +172,9 @@ test("a snapshot fills a new store, with history and leases", async () => {
   const watch = db.watch("a", { from: 1 });
   await expect(db.importSnapshot(snapshot.subarray(0, 9000))).rejects.toThrow(castaway.InvalidRequestError);
   await expect(db.importSnapshot("text" as never)).rejects.toThrow(TypeError);
-  const [, later] = await Promise.all([db.importSnapshot(snapshot.buffer), db.put("c", "4")]);
+  await expect(db.importSnapshot(snapshot, { replace: true, exactCopy: true })).rejects.toThrow(TypeError);
+  const imported = db.importSnapshot(snapshot.buffer, { exactCopy: true });
+  const [, later] = await Promise.all([imported, db.put("c", "4")]);
   expect(later).toEqual(await old.put("c", "4"));
   expect(await db.list()).toEqual(await old.list());
   expect((await take(watch, 2)).map((event) => event.modRevision)).toEqual([2, 3]);

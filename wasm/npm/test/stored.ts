@@ -58,7 +58,8 @@ async function countKeptRevisions(db: Store) {
   return compactedRevision > 0 ? revision - compactedRevision : "all";
 }
 
-const importSnapshot = (db: Store, bytes: number[]) => db.importSnapshot(Uint8Array.from(bytes));
+const importSnapshot = (db: Store, bytes: number[]) =>
+  db.importSnapshot(Uint8Array.from(bytes), { exactCopy: true });
 
 /** Raises the format version in the last record of a log, and corrects that record's checksum. */
 function withFutureLog(image: Image): Image {

@@ -46,7 +46,7 @@ export class Snapshots {
   async load(file: File, { replace } = { replace: false }): Promise<void> {
     try {
       if ((await file.slice(0, signature.length).text()) !== signature) throw new Error(otherFileReason);
-      await this.#host.store().importSnapshot(file, { replace });
+      await this.#host.store().importSnapshot(file, { replace, exactCopy: !replace });
       this.#host.notice(`Loaded ${file.name}.${replace ? raisedRevisions : ""}`);
     } catch (error) {
       if (needsReplacing(error)) this.offered.value = file;

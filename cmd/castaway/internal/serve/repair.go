@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -21,24 +22,27 @@ import (
 )
 
 // repairOptions are the flags of castaway repair.
-type repairOptions struct{ yes, dropAuth bool }
+type repairOptions struct{ yes, dropAuth, salvage, rollBack bool }
 
-// newRepairCommand returns castaway repair, which rolls a damaged data directory back to its last intact state.
+// newRepairCommand returns castaway repair, which makes a damaged data directory usable again.
 func newRepairCommand() *cobra.Command {
 	var o repairOptions
 	cmd := &cobra.Command{
 		Use:   "repair DIR",
 		Short: "Repair the data directory of a stopped server",
-		Long: `Repair a data directory that castaway serve refuses because it is damaged. The
-repair rolls the directory back to its last intact state, so later writes are
-lost. The store then continues at a much higher revision, so clients can't
-mistake a new write for a lost one. The command first shows what would be lost
-and asks for confirmation. It keeps the damaged files in DIR/damaged-N.
+		Long: `Repair a data directory that castaway serve refuses because it is damaged.
+A rollback returns to the last intact state, so later writes are lost. A salvage
+also keeps what is intact beyond the damage, which can give a state that never
+existed. The command shows what each would keep and asks you to choose.
+
+The store then continues at a much higher revision, so clients can't mistake a
+new write for a lost one. The damaged files are kept in DIR/damaged-N.
 
 Run it as the user that runs the server. It is atomic, so if it fails or is
 interrupted, run it again.`,
-		Example: `  castaway repair default.castaway`,
-		Args:    cobra.ExactArgs(1),
+		Example: `  castaway repair default.castaway
+  castaway repair default.castaway --salvage --yes`,
+		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := o.repair(args[0], cmd.InOrStdin(), cmd.OutOrStdout()); err != nil {
 				return directoryError("repair", err)
@@ -48,12 +52,14 @@ interrupted, run it again.`,
 	}
 
 	cmd.Flags().BoolVar(&o.yes, "yes", false, "do not ask for confirmation")
+	cmd.Flags().BoolVar(&o.salvage, "salvage", false, "keep what is intact beyond the damage")
+	cmd.Flags().BoolVar(&o.rollBack, "roll-back", false, "return to the last intact state")
 	cmd.Flags().BoolVar(&o.dropAuth, "drop-auth", false, "repair even if that turns authentication off")
+	cmd.MarkFlagsMutuallyExclusive("salvage", "roll-back")
 	return cmd
 }
 
-// repair rolls the damaged data directory dir back to its last intact state. Unless o.yes is set, it first reads a
-// confirmation from stdin.
+// repair repairs the damaged data directory dir. Unless o.yes is set, it first reads a confirmation from stdin.
 func (o *repairOptions) repair(dir string, stdin io.Reader, stdout io.Writer) (err error) {
 	r, err := server.PlanRepair(dir)
 	if err != nil {
@@ -64,7 +70,7 @@ func (o *repairOptions) repair(dir string, stdin io.Reader, stdout io.Writer) (e
 		return err
 	}
 	defer func() { err = errors.Join(err, r.Close()) }()
-	if r.SavesNothing {
+	if r.SavesNothing && r.Salvage == nil {
 		return fmt.Errorf("%s is damaged: %s. No key can be saved, so nothing was changed: make a new directory "+
 			"from a backup with castaway restore, or move this one's files away to start with an empty store",
 			dir, r.Damage.Detail)
@@ -73,27 +79,46 @@ func (o *repairOptions) repair(dir string, stdin io.Reader, stdout io.Writer) (e
 	if _, err := io.WriteString(stdout, escape.Terminal(formatPlan(dir, r))); err != nil {
 		return err
 	}
+	if err := o.confirm(r, stdin, stdout); err != nil {
+		return err
+	}
 
-	r.DropAuth = o.dropAuth
-	if r.LosesAuth && !r.DropAuth {
+	r.UseSalvage, r.DropAuth = o.salvage, o.dropAuth
+	if err := r.Apply(); errors.Is(err, server.ErrLosesAuth) {
 		return fmt.Errorf("%w, so nothing was changed: restore a backup, or add --drop-auth, then "+
-			"recreate the users and enable authentication before anybody else can connect", server.ErrLosesAuth)
-	}
-
-	if !o.yes {
-		if _, err := fmt.Fprintln(stdout, `To repair it, type "yes":`); err != nil {
-			return err
-		}
-		if response, _ := bufio.NewReader(stdin).ReadSlice('\n'); strings.TrimSpace(string(response)) != "yes" {
-			return errors.New("the repair was not confirmed, so nothing was changed")
-		}
-	}
-
-	if err := r.Apply(); err != nil {
+			"recreate the users and enable authentication before anybody else can connect", err)
+	} else if err != nil {
 		return err
 	}
 	_, err = fmt.Fprintf(stdout, "%s%s is repaired\n", formatOwner(dir), escape.Line(dir))
 	return err
+}
+
+// confirm returns an error unless the user agrees to the repair. If it has two outcomes, that settles o.salvage.
+func (o *repairOptions) confirm(r *server.RepairPlan, stdin io.Reader, stdout io.Writer) error {
+	mustChoose := r.Salvage != nil && !o.salvage && !o.rollBack
+	switch {
+	case o.yes && mustChoose:
+		return errors.New("the two outcomes differ, so nothing was changed: add --salvage or --roll-back")
+	case o.yes:
+		return nil
+	}
+
+	answers := []string{"yes"}
+	if mustChoose {
+		answers = []string{"salvage", "roll-back"}
+	}
+	if _, err := fmt.Fprintf(stdout, "To repair it, type \"%s\":\n", strings.Join(answers, `" or "`)); err != nil {
+		return err
+	}
+
+	line, _ := bufio.NewReader(stdin).ReadSlice('\n')
+	answer := strings.TrimSpace(string(line))
+	if !slices.Contains(answers, answer) {
+		return errors.New("the repair was not confirmed, so nothing was changed")
+	}
+	o.salvage = o.salvage || answer == "salvage"
+	return nil
 }
 
 // formatIntact returns the lines for a directory without damage. An interrupted repair may have rolled it back.
@@ -109,34 +134,61 @@ func formatIntact(dir string) string {
 // formatPlan returns the lines that say what a repair of dir will do.
 func formatPlan(dir string, r *server.RepairPlan) string {
 	lost := "All later writes are lost, and the remaining files don't show how many there were."
-	// Last is 0 if no lost entry is known.
-	if r.Last > 0 {
-		lost = fmt.Sprintf("Later writes are lost: log entries %d to %d, and any that followed them.",
-			r.First, r.Last)
-	}
-	lost += fmt.Sprintf("\nTo avoid reusing their revisions, the store will discard its history and continue at "+
-		"revision %d.", r.NewRevision)
-	if r.NewRevision == r.Revision {
+	switch {
+	case r.NewRevision == r.Revision:
 		lost = "No write is lost."
+	case r.Last > 0: // it is 0 if no lost entry is known
+		lost = fmt.Sprintf("Later writes are lost: log entries %d to %d, and any that followed them.", r.First, r.Last)
 	}
 	if r.CorrectsByte {
 		lost = "The damaged byte of the snapshot will be corrected. " + lost
 	}
 
-	access := ""
-	if r.AuthEnabled {
-		access = "Authentication will be on, with the users, passwords, and permissions from that time.\n"
-	} else if r.LosesAuth {
-		access = "Authentication will be off: every client may read and write everything.\n"
+	text := fmt.Sprintf("%s is damaged: %s.\n%sA rollback returns to revision %d, with %s. %s%s\n",
+		dir, r.Damage.Detail, formatSkipped(r), r.Revision, english.Count(int(r.Keys), "key"), lost,
+		formatAccess(r.AuthEnabled, r.LosesAuth))
+	if s := r.Salvage; s != nil {
+		text += fmt.Sprintf("A salvage keeps %s, because it adds what is intact beyond the damage. The changes that "+
+			"were hit are lost, so keys and users can be missing, outdated, or back from deletion.%s\n",
+			english.Count(int(s.Keys), "key"), formatAccess(s.AuthEnabled, s.LosesAuth))
+	}
+	if r.NewRevision != r.Revision {
+		text += fmt.Sprintf("To avoid reusing the revisions of lost writes, the store will discard its history and "+
+			"continue at revision %d.\n", r.NewRevision)
 	}
 
-	text := fmt.Sprintf("%s is damaged: %s.\nIt can go back to revision %d, with %s. %s\n%s"+
-		"The current files will be kept in %s.\n",
-		dir, r.Damage.Detail, r.Revision, english.Count(int(r.Keys), "key"), lost, access, r.KeptIn)
+	text += fmt.Sprintf("The current files will be kept in %s.\n", r.KeptIn)
 	for _, link := range r.Links {
 		text += fmt.Sprintf("That includes the symbolic link %s: the new files will be in %s itself.\n", link, dir)
 	}
 	return text
+}
+
+// formatSkipped returns the lines that list the intact writes which no repair can keep.
+func formatSkipped(r *server.RepairPlan) string {
+	var lines strings.Builder
+	for _, span := range r.SkippedKeys {
+		fmt.Fprintf(&lines, "  key %s\n", escape.Line(span.String()))
+	}
+	for _, request := range r.SkippedAuth {
+		fmt.Fprintf(&lines, "  %s\n", escape.Line(request.String()))
+	}
+
+	if lines.Len() == 0 {
+		return ""
+	}
+	return "These later writes depend on lost data, so no repair can keep them:\n" + lines.String()
+}
+
+// formatAccess returns the sentence about authentication after a repair, if that needs one.
+func formatAccess(isEnabled, isLost bool) string {
+	switch {
+	case isEnabled:
+		return " Authentication will be on, but lost changes to users, passwords, and permissions are undone."
+	case isLost:
+		return " Authentication will be off: every client may read and write everything."
+	}
+	return ""
 }
 
 // newVerifyCommand returns castaway verify, which checks the data directory of a stopped server.

@@ -33,7 +33,7 @@ func (w writer) Sync() error {
 			return nil
 		case syscall.EINTR:
 		default:
-			return os.NewSyscallError("fdatasync "+w.Name(), err)
+			return &os.PathError{Op: "sync", Path: w.Name(), Err: err}
 		}
 	}
 }

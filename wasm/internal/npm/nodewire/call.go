@@ -26,7 +26,7 @@ const (
 	Reclaim
 	// Export asks for a snapshot of the store.
 	Export
-	// Import fills a new store from Call.Snapshot, or any store if Call.Replace is set.
+	// Import loads Call.Snapshot.
 	Import
 	// Hold keeps Call.Revision readable for Call.Reader; see standalone.Node.Hold.
 	Hold
@@ -46,9 +46,10 @@ type Call struct {
 	// Of Watch, only Span, Start, PrevKV, NoPut and NoDelete are encoded.
 	Watch    watch.CreateRequest
 	Snapshot string
-	Replace  bool
-	Reader   uint64
-	Revision kv.Revision
+	// ImportMode is a core.ImportMode.
+	ImportMode uint8
+	Reader     uint64
+	Revision   kv.Revision
 }
 
 // AppendCall appends the encoding of call to dst.
@@ -81,7 +82,7 @@ func DecodeCall(b []byte) (call Call, err error) {
 func (call *Call) code(c *codec.Coder) {
 	c.Int(&call.Kind)
 	if call.Kind == Import {
-		c.Flag(&call.Replace)
+		c.Int(&call.ImportMode)
 		c.Text(&call.Snapshot)
 	}
 	if call.Kind == Hold || call.Kind == Release {

@@ -41,7 +41,7 @@ var (
 		{Kind: Request, Request: kv.PutRequest{Key: "k", Value: "v"}},
 		{Kind: Watch, Watch: watch.CreateRequest{Span: kv.Prefix("a"), Start: 3, PrevKV: true, NoDelete: true}},
 		{Kind: Watch, Watch: watch.CreateRequest{NoPut: true}},
-		{Kind: Import, Snapshot: "\x00\xff", Replace: true},
+		{Kind: Import, Snapshot: "\x00\xff", ImportMode: 1},
 		{Kind: Hold, Reader: 1 << 31, Revision: 7},
 		{Kind: Release, Reader: 1 << 31},
 		{Kind: Close},

@@ -26,7 +26,7 @@ import type { NodeOptions } from "../options.ts";
  * Those who share a store may run different releases of the package. Increase this when these messages, nodewire's, or
  * the registry of node/shared.ts change.
  */
-export const PROTOCOL_VERSION = 7;
+export const PROTOCOL_VERSION = 8;
 
 /** Returns the names of a store's locks and channel, given the result of `findDirectory`. */
 export function storeNames(directory: string) {

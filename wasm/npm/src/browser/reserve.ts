@@ -32,8 +32,8 @@ const FIRST_FILL_BYTES = 64 << 10;
 /**
  * Space that the store sets aside, both on the disk and in the origin's quota.
  *
- * A failed write stops the node, and starting it writes too. So the node refuses requests before the disk is
- * full, for which it must know the free space. Browsers don't tell: Chromium's `navigator.storage.estimate()`
+ * To keep room for deletions, the node refuses puts before the disk is full, for which it must know the free
+ * space. Browsers don't tell: Chromium's `navigator.storage.estimate()`
  * always reports 10 GB more than is used. Instead, a write that lacks space empties a block of the
  * reserve and succeeds, and the node is told that the remaining blocks are the free space.
  *

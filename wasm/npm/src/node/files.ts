@@ -1,6 +1,6 @@
 import fs from "node:fs";
 import timers from "node:timers";
-import { andThen, type Disk, diskOf, FileError, type Files, type Purpose, type Soon } from "../disk.ts";
+import { type Disk, diskOf, FileError, type Files, type Purpose, type Soon } from "../disk.ts";
 import { NoSpaceError, UnavailableError } from "../errors.ts";
 import { unfaked } from "../unfaked.ts";
 import { toFileError } from "./file-errors.ts";
@@ -8,10 +8,6 @@ import { lockFile } from "./lock.ts";
 
 const setTimeout = unfaked(timers, "setTimeout");
 const setImmediate = unfaked(timers, "setImmediate");
-
-/** A call waits 10 seconds for a free descriptor. */
-const RETRY_MS = 20;
-const MAX_RETRIES = 500;
 
 /** The event loop gets a turn after this many bytes were written without one, as they are for a snapshot. */
 const MAX_BYTES_PER_TURN = 256 << 10;
@@ -38,8 +34,8 @@ class NodeFiles implements Files {
     return { inBrowser: false, keepsOpenFiles: onWindows, hasBallast: true };
   }
 
-  lock(file: number, path: string) {
-    return this.#awaitDescriptor(() => void this.#descriptors.set(file, lockFile(path)));
+  lock(file: number, path: string): void {
+    this.#descriptors.set(file, lockFile(path));
   }
 
   stat(path: string, followsLink: boolean) {
@@ -59,13 +55,13 @@ class NodeFiles implements Files {
   }
 
   list(path: string) {
-    return this.#awaitDescriptor(() => fs.readdirSync(path));
+    return fs.readdirSync(path);
   }
 
-  open(file: number, path: string, purpose: Purpose) {
-    return this.#awaitDescriptor(() => {
-      this.#descriptors.set(file, fs.openSync(path, OPEN_FLAGS[purpose], FILE_MODE));
-    });
+  open(file: number, path: string, purpose: Purpose): void {
+    // Once the lock is released, the rest of a batch must not create or truncate a file.
+    if (this.#isClosed) throw new FileError("EIO", "the store is closed");
+    this.#descriptors.set(file, fs.openSync(path, OPEN_FLAGS[purpose], FILE_MODE));
   }
 
   size(file: number): number {
@@ -131,10 +127,8 @@ class NodeFiles implements Files {
 
   syncDir(path: string): Soon<void> {
     if (onWindows) return; // which can't sync directories
-    return andThen(
-      this.#awaitDescriptor(() => fs.openSync(path, O_RDONLY)),
-      (fd) => inPool((done) => fs.fsync(fd, done)).finally(() => fs.closeSync(fd)),
-    );
+    const fd = fs.openSync(path, O_RDONLY);
+    return inPool((done) => fs.fsync(fd, done)).finally(() => fs.closeSync(fd));
   }
 
   free(path: string): number {
@@ -175,22 +169,6 @@ class NodeFiles implements Files {
     const fd = this.#descriptors.get(file);
     if (fd === undefined) throw new FileError("EIO", "the file is closed");
     return fd;
-  }
-
-  /**
-   * Repeats a call while the process or the system has no free descriptor. Such a call has had no effect, but its error
-   * would stop the node. Unlike `castaway serve`, the store can't keep the rest of its process from using them all.
-   */
-  #awaitDescriptor<T>(call: () => T, retriesLeft = MAX_RETRIES): Soon<T> {
-    // Once the lock is released, a call that is still waiting must not create or truncate a file.
-    if (this.#isClosed) throw new FileError("EIO", "the store is closed");
-    try {
-      return call();
-    } catch (error) {
-      const { code } = error as NodeJS.ErrnoException;
-      if ((code !== "EMFILE" && code !== "ENFILE") || retriesLeft === 0) throw error;
-      return this.sleep(RETRY_MS).then(() => this.#awaitDescriptor(call, retriesLeft - 1));
-    }
   }
 }
 

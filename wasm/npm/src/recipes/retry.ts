@@ -1,9 +1,10 @@
 // What the recipes share. They are built on the public methods of Store.
 import { type Client, throwIfAborted } from "../client.ts";
 import type { Decoding } from "../decode.ts";
+import type { TtlLeases } from "../encode.ts";
 import { OutcomeUnknownError, UnavailableError } from "../errors.ts";
 import type { Store } from "../store.ts";
-import type { Data } from "../types.ts";
+import type { Data, Transaction, TxnResult } from "../types.ts";
 
 /** A store, with the facts that its methods don't tell. */
 export interface Handle<T extends Data> {
@@ -12,6 +13,12 @@ export interface Handle<T extends Data> {
   name: string;
   decode: Decoding<T>;
   client: Pick<Client, "ended" | "failure">;
+  /** Is like `store.bytes.txn`, and grants the leases in the same write. */
+  commit(
+    txn: Transaction,
+    leases: TtlLeases,
+    signal: AbortSignal | undefined,
+  ): Promise<TxnResult<Uint8Array>>;
 }
 
 /**

@@ -1,8 +1,7 @@
 // Optimistic transactions, like etcd's STM: read at one revision, then write unless any of those keys has changed.
-import { throwIfAborted } from "../client.ts";
-import { checkFields, checkLeaseOptions, copyBytes, invalidArgument } from "../encode.ts";
+import { randomLeaseId, throwIfAborted } from "../client.ts";
+import { checkFields, checkLeaseOptions, copyBytes, invalidArgument, type TtlLeases } from "../encode.ts";
 import { CompactedError, InvalidRequestError, LockLostError, OutcomeUnknownError } from "../errors.ts";
-import type { Lease } from "../lease.ts";
 import { takeTurn, withTurnTimeout } from "../turns.ts";
 import type {
   CallOptions,
@@ -177,17 +176,16 @@ class Attempt<T extends Data> {
       );
 
     const success: Operation[] = [];
-    const leases: Lease<T>[] = [];
+    const leases = new Map<number, string>(); // keys with the same ttl share one, so they expire together
     for (const { key, value, lease, ttl } of this.#writes.values()) {
-      if (ttl) leases.push(await this.#handle.store.lease(ttl, { signal: this.#signal }));
-      success.push(value ? { put: key, value, lease: ttl ? leases.at(-1)?.id : lease } : { delete: key });
+      if (ttl && !leases.has(ttl)) leases.set(ttl, randomLeaseId());
+      success.push(value ? { put: key, value, lease: ttl ? leases.get(ttl) : lease } : { delete: key });
     }
 
     const failure = fence ? [{ get: fence.key }] : [];
-    const result = await this.#send({ compare, success, failure });
+    const result = await this.#send({ compare, success, failure }, leases);
     if (result.succeeded) return result.revision;
 
-    await Promise.allSettled(leases.map((lease) => lease.revoke()));
     if (fence && firstPair(result)?.createRevision !== fence.createRevision)
       throw new LockLostError("the lock is no longer held, so nothing was written");
     return undefined;
@@ -198,8 +196,8 @@ class Attempt<T extends Data> {
    * read and found, the other's comparison fails forever. A missing key proves nothing, since it can go missing again.
    * Neither does a failed copy, because somebody else may have made the very same change.
    */
-  async #send(commit: Transaction): Promise<TxnResult<Uint8Array>> {
-    const send = () => this.#handle.store.bytes.txn(commit, { signal: this.#signal });
+  async #send(commit: Transaction, leases: TtlLeases): Promise<TxnResult<Uint8Array>> {
+    const send = () => this.#handle.commit(commit, leases, this.#signal);
     try {
       return await send();
     } catch (error) {

@@ -71,7 +71,7 @@ test("castaway serve leaves a program's history setting alone, and an export car
   await using limited = await open(dir);
   await using original = await open(undefined, { history: Infinity });
   await using copy = await open();
-  await copy.importSnapshot(await original.exportSnapshot());
+  await copy.importSnapshot(await original.exportSnapshot(), { exactCopy: true });
   for (let i = 0; i < 12; i++) {
     for (const db of [limited, copy]) await db.put("document", "x".repeat(1_000_000));
   }
@@ -126,7 +126,7 @@ test("a repaired store reports its revisions exactly, and rejects outdated ones"
   expect(String(revision)).toBe(header.revision);
 
   const [db, copy] = [await open(dir), await open()];
-  await copy.importSnapshot(await db.exportSnapshot());
+  await copy.importSnapshot(await db.exportSnapshot(), { exactCopy: true });
   for (const store of [db, copy]) {
     const swap = (modRevision: number) =>
       store.txn({ compare: [{ key: "k", modRevision }], success: [{ put: "k", value: "swapped" }] });

@@ -154,28 +154,23 @@ test("a failed sync leaves the write unknown, stops the store, and unlocks the d
   expect(project.evaluate(script)).toBe("OutcomeUnknownError\nUnavailableError\nUnavailableError\ntrue\n1\n");
 });
 
-test("an open store waits for a free file descriptor, but not forever", () => {
-  const script = `const fs = require("fs"), timers = require("timers"), { setTimeout } = timers, taken = [];
+test("without file descriptors, a store refuses writes and serves reads, and then it recovers", () => {
+  const script = `const fs = require("fs"), { open } = require("castaway"), taken = [];
     const takeAll = () => { try { for (;;) taken.push(fs.openSync("package.json")); } catch {} };
-    // Each pause of the store frees one descriptor at first, and none later. Listing a directory takes two.
-    let frees = true;
-    timers.setTimeout = (callback, milliseconds) => {
-      if (milliseconds !== 20) return setTimeout(callback, milliseconds);
-      if (frees) fs.closeSync(taken.pop());
-      return setTimeout(callback);
-    };
-    require("castaway").open("descriptors").then(async (db) => {
-      takeAll();
-      const before = taken.length;
-      await db.put("k", new Uint8Array(1 << 20)); // fills a file of the log
-      await db.reclaimSpace();
-      console.log(taken.length < before);
-      frees = false;
-      takeAll();
-      await db.put("k", new Uint8Array(1 << 20)).then(() => db.reclaimSpace()).catch((error) => console.log(error.message));
+    open("descriptors").then(async (db) => {
+      await db.put("k", "before");
+      for (let i = 0; i < 3; i++) {
+        takeAll();
+        await db.put("refused", new Uint8Array(1 << 20)).catch((error) => console.log(error.name)); // it fills a file
+      }
+      console.log((await db.get("k")).value);
+      for (const fd of taken) fs.closeSync(fd);
+      await db.put("later", "");
+      await db.close();
+      console.log((await (await open("descriptors")).list()).kvs.map((kv) => kv.key).join());
     });`;
   const output = project.run("sh", "-c", 'ulimit -n 200 && exec node -e "$0"', script);
-  expect(output).toMatch(/^true\n.*Too many open files.*open the directory again/);
+  expect(output).toMatch(/^(NoSpaceError\n|OutcomeUnknownError\n){3}before\nk,later\n$/);
 });
 
 test("writes keep their order when large ones must wait, and reads overtake them", async () => {

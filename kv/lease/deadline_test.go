@@ -13,7 +13,6 @@ func TestCheckpoint(t *testing.T) {
 	mustGrant(t, l, 0, 2, 10)
 
 	type times [2]kv.WallTime
-	var before times
 	for _, step := range []struct {
 		name string
 		id   kv.LeaseID
@@ -21,19 +20,19 @@ func TestCheckpoint(t *testing.T) {
 		want times
 	}{
 		{"a renewal", 1, 20, times{20, 0}},
-		{"an older renewal", 1, 10, times{20, 0}},
+		{"a renewal after the clock was set back", 1, 10, times{10, 0}},
+		{"a later one", 1, 20, times{20, 0}},
 		{"a missing lease", 3, 10, times{20, 0}},
 		{"a limit replaces unknown times", 0, 40, times{20, 40}},
 		{"a limit lowers later times", 0, 30, times{20, 30}},
 		{"the limit 0 forgets them", 0, 0, times{}},
 		{"nothing to forget", 0, 0, times{}},
 	} {
-		changed := l.Checkpoint(kv.LeaseCheckpointRequest{ID: step.id, Time: step.time})
-		got := times{l.RenewedAt(1), l.RenewedAt(2)}
-		if got != step.want || changed != (got != before) {
-			t.Fatalf("%s: %v (changed: %t), want %v", step.name, got, changed, step.want)
+		l.Checkpoint(kv.LeaseCheckpointRequest{ID: step.id, Time: step.time})
+		got := times{l.Terms(1).RenewedAt, l.Terms(2).RenewedAt}
+		if got != step.want {
+			t.Fatalf("%s: %v, want %v", step.name, got, step.want)
 		}
-		before = got
 	}
 }
 
@@ -45,7 +44,7 @@ func TestResume(t *testing.T) {
 		left      time.Duration
 	}{
 		{"in the past", wall - kv.WallTime(3*time.Second), 7 * time.Second},
-		{"missing", 0, 10 * time.Second},
+		{"missing", 0, 11 * time.Second},
 		{"in the future", wall + 1, 10 * time.Second},
 	} {
 		l := newLessor()
@@ -53,8 +52,8 @@ func TestResume(t *testing.T) {
 		l.Checkpoint(kv.LeaseCheckpointRequest{ID: 1, Time: test.renewedAt})
 		l.Promote(now, time.Second)
 		l.Resume(now, wall)
-		if deadline, _ := l.Deadline(1); deadline-now != test.left {
-			t.Errorf("a lease whose checkpoint is %s has %v left, want %v", test.name, deadline-now, test.left)
+		if left, _ := l.Remaining(now, 1); left.Duration() != test.left {
+			t.Errorf("a lease whose checkpoint is %s has %v left, want %v", test.name, left.Duration(), test.left)
 		}
 	}
 }

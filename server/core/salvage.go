@@ -1,0 +1,165 @@
+package core
+
+import (
+	"bytes"
+	"cmp"
+	"io"
+	"maps"
+	"math"
+	"slices"
+
+	"github.com/castaway-kv/castaway/internal/blocks"
+	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/kv/machine"
+	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/replica"
+)
+
+// A snapshot's file ends with an index, which lets a salvage resume reading after a damaged block. The snapshot's size
+// and checksum don't cover it, so a node never reads it, whatever its release. Its header contains the name of the
+// snapshot, so no value in the store can be mistaken for it.
+const indexKind, indexVersion = "castaway index of ", 1
+
+func writeIndex(w io.Writer, s *raft.Snapshot, index []uint64) error {
+	b := blocks.NewWriter(w, indexKind+SnapshotName(s), indexVersion)
+	for _, n := range index {
+		b.Uvarint(n)
+	}
+	return b.Close()
+}
+
+// cutIndex splits the file of a snapshot. The index is nil if it's missing or damaged, and may then remain in the file.
+func cutIndex(s *raft.Snapshot, file []byte) (snapshot []byte, index []uint64) {
+	kind := indexKind + SnapshotName(s)
+	start := bytes.LastIndex(file, []byte(kind))
+	if start < 0 {
+		return file, nil
+	}
+
+	b := blocks.NewReader(bytes.NewReader(file[start:]), kind, indexVersion)
+	for b.More() {
+		index = append(index, b.Uvarint(math.MaxInt64))
+	}
+	if b.Err() != nil {
+		index = nil
+	}
+	return file[:start], index
+}
+
+// salvage applies the writes that follow a gap in a store's files.
+//
+// The log holds requests and not their results, and a request may have failed. So a write only counts if it must have
+// succeeded whatever the gap contained: it has no comparison, reads no past revision, copies nothing from its key, and
+// uses no lease that might have ended. Writes that alarms or permissions would have denied aren't logged at all.
+type salvage struct {
+	state *machine.Machine
+	// certainLeases are the ordinary leases that were granted since the last gap. An implicit one is only certain for
+	// its own write, because it may have ended with a write that was skipped.
+	certainLeases map[kv.LeaseID]bool
+	// skippedKeys has the keys whose last write was skipped, and skippedAuth the changes of users and roles that were.
+	skippedKeys map[kv.Span]bool
+	skippedAuth []kv.AuthRequest
+}
+
+// applySnapshot applies the changes from a damaged snapshot, all of which were committed.
+func (s *salvage) applySnapshot(changes []kv.Request) {
+	s.noteGap()
+	for _, change := range changes {
+		_, err := s.state.Apply(0, change)
+		s.noteOutcome(change, err == nil)
+	}
+
+	leases := s.state.Leases()
+	for id := range leases.Clone().All() { // a map must not change during its own iteration
+		s.certainLeases[id] = !leases.Terms(id).IsImplicit
+		leases.EndIfUnused(id)
+	}
+}
+
+// applyLog applies the entries that follow the position last, among which there may be gaps.
+func (s *salvage) applyLog(entries []raft.Entry, last raft.Position) error {
+	for _, e := range entries {
+		if e.Index <= last.Index || e.Term < last.Term { // a lower term is from another directory
+			continue
+		}
+		if e.Index > last.Index+1 {
+			s.noteGap()
+		}
+
+		last = e.Position()
+		if e.Kind != raft.Normal {
+			continue
+		}
+		in, err := replica.DecodeEntry(e.Data)
+		if err != nil { // as in Replay
+			return ErrUnknownVersion
+		}
+		s.applyRequest(in)
+	}
+	return nil
+}
+
+func (s *salvage) noteGap() {
+	clear(s.certainLeases)
+	disarmAlarms(s.state) // or one whose end is lost would deny all later writes
+}
+
+func (s *salvage) applyRequest(in replica.Request) {
+	request := in.Request
+	timed, isTimed := request.(kv.TimedRequest)
+	if isTimed {
+		request = timed.Request
+	}
+
+	dependsOnLost := slices.ContainsFunc(kv.Flatten(request), func(op kv.Request) bool {
+		switch op := op.(type) {
+		case kv.TxnRequest:
+			return len(op.Compare) > 0
+		case kv.RangeRequest:
+			return op.Revision != 0
+		case kv.PutRequest:
+			isOwnLease := slices.ContainsFunc(timed.Leases, func(own kv.LeaseGrantRequest) bool { return own.ID == op.Lease })
+			return op.IgnoreValue || op.IgnoreLease || (op.Lease != 0 && !isOwnLease && !s.certainLeases[op.Lease])
+		}
+		return false
+	})
+
+	isApplied := false
+	if !dependsOnLost {
+		_, err := replica.Execute(s.state, 0, in.Caller, in.Request, nil)
+		isApplied = err == nil
+	}
+	s.noteOutcome(request, isApplied)
+}
+
+// noteOutcome keeps track of what a request has done, or would have done.
+func (s *salvage) noteOutcome(request kv.Request, isApplied bool) {
+	for _, op := range kv.Flatten(request) {
+		switch op := op.(type) {
+		case kv.PutRequest:
+			s.noteKeys(kv.Span{Key: op.Key}, isApplied)
+		case kv.DeleteRangeRequest:
+			s.noteKeys(op.Span, isApplied)
+		case kv.LeaseGrantRequest:
+			s.certainLeases[op.ID] = isApplied
+		case kv.AuthRequest:
+			if !isApplied {
+				s.skippedAuth = append(s.skippedAuth, op)
+			}
+		}
+	}
+}
+
+func (s *salvage) noteKeys(span kv.Span, isApplied bool) {
+	if isApplied {
+		delete(s.skippedKeys, span)
+	} else {
+		s.skippedKeys[span] = true
+	}
+}
+
+func (s *salvage) sortedSkippedKeys() []kv.Span {
+	return slices.SortedFunc(maps.Keys(s.skippedKeys), func(a, b kv.Span) int {
+		return cmp.Or(cmp.Compare(a.Key, b.Key), cmp.Compare(a.End, b.End))
+	})
+}

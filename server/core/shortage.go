@@ -1,0 +1,111 @@
+package core
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/castaway-kv/castaway/internal/say"
+	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/replica"
+	"github.com/castaway-kv/castaway/replica/wal"
+	"github.com/castaway-kv/castaway/server/internal/files"
+)
+
+// Measuring the free space prevents most failed commits, but another program can take it at any moment, and inodes,
+// file descriptors, and disk quotas aren't measured at all. After such a shortage, the node cuts the log back to its
+// last synced record, and refuses the writes beyond that. There is no mode to leave: the next write just tries again.
+
+// shortage is what the log needs to continue after a failed commit.
+type shortage struct {
+	// committed is the writer as of the last successful commit. Until there is one, it is the writer after the records
+	// that begin the term, and those are in firstRecords.
+	committed    wal.Writer
+	firstRecords []wal.Encoded
+	// isUncut is set while the files may still hold the records of a failed commit.
+	isUncut bool
+	// retryAt is when the node will try again to revoke expired leases without a request, on the clock for leases.
+	retryAt time.Duration
+}
+
+// isLogShort reports whether a commit has just failed.
+func (c *Core) isLogShort() bool { return c.log.retryAt > c.clock.lease }
+
+// commitJob writes records to the log.
+type commitJob struct {
+	storage  Storage
+	records  []wal.Encoded
+	mustSync bool
+	// isUncut is as in shortage, and run updates it. hasAppended is set once the records may be in the files.
+	isUncut, hasAppended bool
+}
+
+func (j *commitJob) run() error {
+	if j.isUncut {
+		if err := j.storage.CutBack(); err != nil {
+			return err
+		}
+	}
+
+	j.isUncut, j.hasAppended = false, true
+	err := j.storage.Append(j.records)
+	if err == nil && j.mustSync {
+		err = j.storage.Sync()
+	} else if err == nil {
+		err = j.storage.Flush()
+	}
+	if !files.IsShortage(err) {
+		return err
+	}
+
+	cutErr := j.storage.CutBack()
+	j.isUncut = cutErr != nil
+	return cmp.Or(cutErr, err)
+}
+
+// dropUncommitted returns the log to its last durable entry after a shortage, and fails the calls that needed more.
+func (c *Core) dropUncommitted(job *commitJob, cause error) {
+	l := &c.log
+	if c.IsStopping() {
+		return
+	}
+	c.noteFrequent(errorLevel, "writes fail until there are space, inodes, and file descriptors for the log again",
+		"data-dir", c.config.Dir, "error", cause)
+	for l.applied.Index < l.durable {
+		c.applyDurable()
+	}
+
+	refusal := kv.ErrNoSpace
+	if !c.config.EtcdSchedule { // etcd's clients compare the text
+		refusal = say.Errorf("%w: %v", refusal, cause)
+	}
+	outcome := refusal
+	if job.isUncut && job.hasAppended {
+		outcome = kv.ErrTimeout // a restart may find these writes
+	}
+	for _, x := range l.calls {
+		switch r := x.request.(type) {
+		case kv.LeaseCheckpointRequest:
+			c.machine.Leases().Reschedule(r.ID)
+		case kv.LeaseRevokeRequest:
+			c.machine.Leases().Reschedule(r.ID)
+		}
+		c.answer(x, nil, outcome)
+	}
+
+	l.calls, l.encoded, l.ahead, l.unsyncedBytes = nil, l.durable, load{}, 0
+	l.writer, l.isUncut, l.isAwaited = l.committed, job.isUncut, false
+	l.writer.Synced(l.synced.Record)
+	// The next volume must begin with a tiny record, or files.Log.FindCheckpoint could mistake its second file.
+	l.unwritten = append(slices.Clip(l.firstRecords), l.writer.Append(c.termVote()))
+
+	// A read that needs a revocation gets a second attempt, because the first one has released the ballast.
+	isRepeated := c.isLogShort()
+	l.retryAt = c.clock.lease + measurementInterval
+	for _, x := range c.waiting {
+		x.after = 0
+		if isRepeated && x.request != nil && replica.IsRead(x.request) && c.showsExpired(x.request) {
+			c.answer(x, nil, refusal)
+		}
+	}
+}
