@@ -30,7 +30,9 @@ type Config struct {
 	// per renewal. Such a lease will never expire if your program always exits sooner than that. By default, a lease
 	// expires at its deadline on the system clock, even if the node was closed or suspended in the meantime.
 	NoDeadlines bool
-	// KeepDeadlines has no effect, because it describes the default.
+	// KeepDeadlines has no effect.
+	//
+	// Deprecated: Leases have deadlines unless NoDeadlines is set.
 	KeepDeadlines bool
 	// RequestTimeout is how long a request waits for the disk before failing with kv.ErrTimeout. The default is 7 s, as
 	// in etcd.

@@ -31,7 +31,7 @@ type Status struct {
 	Auth auth.State
 	// DiskStalled is set while a write or sync has been running for more than half of Config.RequestTimeout.
 	DiskStalled bool
-	// DiskFull is set while the disk is too full for writes that add data.
+	// DiskFull is set while writes that add data fail for lack of disk space, inodes, or file descriptors.
 	DiskFull bool
 }
 

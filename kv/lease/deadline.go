@@ -9,19 +9,19 @@ import (
 // Checkpoint applies r. It changes no timer, because Renew has done that.
 func (l *Lessor) Checkpoint(r kv.LeaseCheckpointRequest) {
 	if r.ID != 0 {
-		l.Amend(r.ID, r.Time, l.Terms(r.ID).IsImplicit)
+		l.SetTerms(r.ID, r.Time, l.Terms(r.ID).IsImplicit)
 		return
 	}
 
 	for id, terms := range l.leases.Clone().All() { // a map must not change during its own iteration
 		if terms.RenewedAt == 0 || terms.RenewedAt > r.Time {
-			l.Amend(id, r.Time, terms.IsImplicit)
+			l.SetTerms(id, r.Time, terms.IsImplicit)
 		}
 	}
 }
 
-// Amend changes the terms of a lease, if that exists.
-func (l *Lessor) Amend(id kv.LeaseID, renewedAt kv.WallTime, isImplicit bool) {
+// SetTerms changes the terms of a lease, if that exists.
+func (l *Lessor) SetTerms(id kv.LeaseID, renewedAt kv.WallTime, isImplicit bool) {
 	if terms, ok := l.leases.Get(id); ok {
 		l.leases.Set(id, Terms{terms.TTL, renewedAt, isImplicit})
 	}

@@ -44,6 +44,14 @@ func (m *Machine) Save(w io.Writer) error {
 
 // SaveIndexed is like Save, and also returns the index that Salvage needs.
 func (m *Machine) SaveIndexed(w io.Writer) (index []uint64, err error) {
+	if err := m.SaveMetadata(w); err != nil {
+		return nil, err
+	}
+	return m.store.SaveIndexed(w)
+}
+
+// SaveMetadata writes the first part of a snapshot: everything but the store.
+func (m *Machine) SaveMetadata(w io.Writer) error {
 	version := byte(snapshotVersion)
 	if m.HistorySetting != "" {
 		version = backupVersion
@@ -74,11 +82,7 @@ func (m *Machine) SaveIndexed(w io.Writer) (index []uint64, err error) {
 	if !m.auth.IsNew() {
 		m.auth.Save(b)
 	}
-	if err := b.Close(); err != nil {
-		return nil, err
-	}
-
-	return m.store.SaveIndexed(w)
+	return b.Close()
 }
 
 func saveLease(b *blocks.Writer, id kv.LeaseID, terms lease.Terms, version byte) {
@@ -140,14 +144,20 @@ func LoadExport(config Config, file io.Reader) (*Machine, error) {
 	return m, nil
 }
 
-// Salvage reads what is intact of a damaged snapshot, with the help of its index, which may be nil. It returns a machine
-// without keys, and the puts and deletions to apply to that. Leases can be missing, and so can all users and roles.
-func Salvage(config Config, snapshot []byte, index []uint64) (*Machine, []kv.Request) {
+// Salvage reads what is intact of a damaged snapshot, with the help of its index and of a spare copy of its metadata,
+// which may both be missing. It returns a machine without keys, and the puts and deletions to apply to that. If neither
+// copy of the metadata is intact, the machine has no leases, users, or roles.
+func Salvage(config Config, snapshot []byte, index []uint64, spare []byte) (*Machine, []kv.Request) {
 	m, rest := New(config), bytes.NewReader(snapshot)
 	if m.restoreMetadata(rest) != nil {
-		m.auth = auth.State{} // a part of them could grant more than the whole
+		if m = New(config); m.restoreMetadata(bytes.NewReader(spare)) != nil {
+			m = New(config)
+		}
 	}
-	return m, mvcc.Salvage(rest, snapshot, index)
+
+	changes, revision := mvcc.Salvage(rest, snapshot, index)
+	_ = m.store.BumpRevision(max(revision, 1)) // it only has to be at least that high, and an empty store can't fail
+	return m, changes
 }
 
 // Assemble builds a machine from a store, leases, and users, taking ownership of the store. It fails if a lease can't

@@ -7,9 +7,10 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 )
 
-// Salvage returns the puts and deletions that are intact in a damaged snapshot, with each key's oldest first. It reads r
-// up to the first damage. If the snapshot's index isn't nil, it then continues in file, which ends with the snapshot.
-func Salvage(r io.Reader, file []byte, index []uint64) (changes []kv.Request) {
+// Salvage returns the puts and deletions that are intact in a damaged snapshot, with each key's oldest first, and the
+// snapshot's revision, or 0 if that is lost. It reads r up to the first damage. If the snapshot's index isn't empty, it
+// then continues in file, which ends with the snapshot.
+func Salvage(r io.Reader, file []byte, index []uint64) (changes []kv.Request, revision kv.Revision) {
 	read := func(b *blocks.Reader) {
 		for l := (loader{Reader: b}); l.More(); {
 			if change := l.readAnyRecord(); change != nil && l.Err() == nil {
@@ -19,11 +20,15 @@ func Salvage(r io.Reader, file []byte, index []uint64) (changes []kv.Request) {
 	}
 
 	first := loader{Reader: blocks.NewReader(r, snapshotKind, snapshotVersion, renumberedVersion)}
-	first.readRevision()
+	revision = first.readRevision()
 	first.readRevision() // that of the compaction
 	read(first.Reader)
-	first.ReadIntact(file, index, read)
-	return changes
+
+	if last := len(index) - 1; last >= 0 { // the index of the blocks is followed by the revision
+		first.ReadIntact(file, index[:last], read)
+		revision = kv.Revision(index[last])
+	}
+	return changes, revision
 }
 
 // readAnyRecord reads the next record, whichever list it is in. It returns nil unless that is a change.

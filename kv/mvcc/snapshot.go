@@ -63,6 +63,7 @@ func (s *Store) SaveIndexed(w io.Writer) (index []uint64, err error) {
 	for newest := range s.index.scan(kv.Prefix("")) {
 		if v := newest.liveAt(s.compacted); v != nil && v.isRenumbered() {
 			version = renumberedVersion
+			break
 		}
 	}
 
@@ -74,7 +75,7 @@ func (s *Store) SaveIndexed(w io.Writer) (index []uint64, err error) {
 	s.saveAtCompaction(b)
 	s.saveAfterCompaction(b)
 	err = b.Close()
-	return b.Index(), err
+	return append(b.Index(), uint64(s.revision)), err
 }
 
 // saveBeforeCompaction writes the snapshot section with the surviving versions older than the compacted revision.

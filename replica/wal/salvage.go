@@ -7,8 +7,8 @@ import (
 	"github.com/castaway-kv/castaway/raft"
 )
 
-// Salvage is the readable part of a damaged log.
-type Salvage struct {
+// Readable is the readable part of a damaged log.
+type Readable struct {
 	// Entries lists the readable Raft entries in index order. Damaged records may leave gaps in the indexes.
 	Entries []raft.Entry
 	// Term and Last are the term and the last log position in the newest readable record.
@@ -19,8 +19,8 @@ type Salvage struct {
 // ReadDamaged reads all intact records of a WAL, skipping damaged ones. Like Recover, it can return a *VersionError.
 //
 // Only a single-member cluster can safely continue from the result: other members may have seen the missing entries.
-func ReadDamaged(segments []Segment) (Salvage, error) {
-	var s Salvage
+func ReadDamaged(segments []Segment) (Readable, error) {
+	var s Readable
 	records, err := allRecords(segments)
 	if err != nil {
 		return s, err
@@ -42,7 +42,7 @@ func ReadDamaged(segments []Segment) (Salvage, error) {
 }
 
 // add appends entries, after dropping the salvaged entries at or after their first index.
-func (s *Salvage) add(entries []raft.Entry) {
+func (s *Readable) add(entries []raft.Entry) {
 	if len(entries) == 0 {
 		return
 	}

@@ -46,7 +46,7 @@ type healthResponse struct {
 	Reason string `json:"reason"`
 }
 
-// diskFull is reported in the place of the alarm NOSPACE, for which the log has no space then.
+// diskFull is reported like the alarm NOSPACE, which only the quota raises.
 const diskFull = "NOSPACE: the disk of the data directory is full"
 
 // unhealthyReason returns why the server is unhealthy, or "" if it is healthy.

@@ -53,7 +53,7 @@ func (c *Core) LoadExport(caller auth.Caller, r io.Reader) (*machine.Machine, er
 	state, err := machine.LoadExport(MachineConfig(c.identity.Member, c.config.ElectionTimeout), r)
 	if errors.Is(err, mvcc.ErrDamaged) { // its text would sound as if this store were damaged
 		return nil, say.Errorf("nothing was imported, because the file is incomplete, damaged, or not an export "+
-			"(a snapshot of etcd needs castaway restore)%.0w", err)
+			"(a file from etcdctl snapshot save needs castaway restore)%.0w", err)
 	}
 	if err != nil {
 		return nil, say.Errorf("reading the export: %w", err)
@@ -69,11 +69,11 @@ func (c *Core) LoadExport(caller auth.Caller, r io.Reader) (*machine.Machine, er
 type ImportMode uint8
 
 const (
-	// FillNewStore raises them above any that the lost store can have used, and needs a new store.
+	// FillNewStore raises the revisions above any that the lost store can have used, and needs a new store.
 	FillNewStore ImportMode = iota
-	// ReplaceStore does the same in any store.
+	// ReplaceStore raises the revisions too, and accepts any store.
 	ReplaceStore
-	// CopyExactly keeps them, and needs a new store.
+	// CopyExactly keeps the revisions, and needs a new store.
 	CopyExactly
 )
 

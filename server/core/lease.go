@@ -13,15 +13,15 @@ import (
 	"github.com/castaway-kv/castaway/server/frontend"
 )
 
-// withLeases returns what the log records for x: its request, with all that a replay needs to know about its leases.
-func (c *Core) withLeases(x *call) kv.Request {
+// requestToLog returns what the log records for x: its request, with all that a replay needs to know about its leases.
+func (c *Core) requestToLog(x *call) kv.Request {
 	request := x.request
 	grant, isGrant := request.(kv.LeaseGrantRequest)
 	if isGrant {
 		request = c.completeGrant(grant)
 	}
 
-	if c.config.KeepDeadlines && (isGrant || x.leases != nil) {
+	if (isGrant && c.config.KeepDeadlines) || x.leases != nil {
 		return kv.TimedRequest{Time: c.clock.wallTime(), Leases: lists.Map(x.leases, c.completeGrant), Request: request}
 	}
 	return request
@@ -97,7 +97,7 @@ func (c *Core) showsExpired(request kv.Request) bool {
 
 	// Waiting is cheaper than a long search, unless it would make the read fail.
 	maxKeys := int(c.machine.Budget())
-	if c.isLogShort() {
+	if c.hasCommitFailed(0) {
 		maxKeys = math.MaxInt
 	}
 

@@ -68,7 +68,7 @@ func (l *life) checkContents() {
 	_, areLeasesListed := l.read(kv.LeaseListRequest{})
 
 	store := modelOf(l.machine)
-	if !l.log.isUncut {
+	if !l.log.needsCutBack {
 		l.limbo = nil
 	}
 	var mismatch error

@@ -39,8 +39,8 @@ type log struct {
 	// They wait for a write to come along unless isAwaited is set, so that a failed commit isn't repeated at once.
 	unwritten []wal.Encoded
 	isAwaited bool
-	// isHeld keeps the next commit from starting.
-	isHeld bool
+	// isPaused keeps the next commit from starting.
+	isPaused bool
 	shortage
 	// synced describes the last durable record, and marked the last one that files.MarkerFile has noted.
 	synced, marked files.Marker
@@ -60,7 +60,7 @@ func (l *log) last() raft.Index { return l.applied.Index + raft.Index(len(l.call
 func (l *log) hasApplied(index raft.Index) bool { return l.applied.Index >= min(index, l.last()) }
 
 func (l *log) hasUnwritten() bool {
-	return !l.isHeld && (l.encoded < l.last() || (l.isAwaited && len(l.unwritten) > 0))
+	return !l.isPaused && (l.encoded < l.last() || (l.isAwaited && len(l.unwritten) > 0))
 }
 
 // entries returns those after the index from, up to the index to.
@@ -83,6 +83,10 @@ func (l *load) add(other load, sign int64) {
 	l.growth += sign * other.growth
 }
 
+// checkedTicket is the ticket of all entries, which must not be 0 because that would ignore the caller. It tells a
+// salvage that changes to users and roles were checked before they were logged. With the ticket 1, they weren't.
+const checkedTicket = 2
+
 // appendToLog gives x an entry, without any checks.
 func (c *Core) appendToLog(x *call) {
 	l := &c.log
@@ -93,8 +97,8 @@ func (c *Core) appendToLog(x *call) {
 		c.out.Compacting = true
 	}
 
-	// The ticket only has to differ from 0, which would ignore the caller.
-	l.buffer = replica.AppendEntry(l.buffer[:0], replica.Request{Ticket: 1, Caller: x.caller, Request: c.withLeases(x)})
+	in := replica.Request{Ticket: checkedTicket, Caller: x.caller, Request: c.requestToLog(x)}
+	l.buffer = replica.AppendEntry(l.buffer[:0], in)
 	x.data, x.since = string(l.buffer), c.clock.now
 	if len(l.buffer) > 2*kv.MaxRequestBytes {
 		l.buffer = nil
@@ -126,7 +130,7 @@ func (c *Core) queueCommit() {
 
 	// A snapshot that is ahead of the log counts as damage, so its split is synced even with NoSync.
 	mustSync := !c.config.NoSync || slices.ContainsFunc(records, func(r wal.Encoded) bool { return r.Split })
-	job := &commitJob{storage: c.storage, records: records, mustSync: mustSync, isUncut: l.isUncut}
+	job := &commitJob{storage: c.storage, records: records, mustSync: mustSync, needsCutBack: l.needsCutBack}
 	end, writer := l.encoded, l.writer
 	c.queue(LogLane, job.run, func(err error) {
 		switch {
@@ -138,6 +142,9 @@ func (c *Core) queueCommit() {
 			l.durable, l.synced = end, c.identity.Marker(records[len(records)-1])
 			l.unsyncedBytes -= bytes
 			l.writer.Synced(l.synced.Record)
+			if l.retryAt != 0 {
+				c.noteFrequent(infoLevel, "the log accepts writes again", "data-dir", c.config.Dir)
+			}
 			l.shortage = shortage{committed: writer}
 			c.progressAt = c.clock.now
 		}

@@ -8,7 +8,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/castaway-kv/castaway/internal/lists"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/auth"
 	"github.com/castaway-kv/castaway/kv/machine"
@@ -66,7 +65,7 @@ func PlanRepair(dir *files.Offline, random func() uint64) (*RepairPlan, error) {
 	if r.Replacement, err = dir.PlanReplace(); err != nil {
 		return nil, err
 	}
-	if r.repaired.identity, err = salvageIdentity(dir, random); err != nil {
+	if r.repaired.identity, err = identityOrNew(dir, random); err != nil {
 		return nil, err
 	}
 	if err := r.findOutcomes(); err != nil {
@@ -92,8 +91,8 @@ func (r *RepairPlan) Apply() error {
 // Close implements server.RepairPlan.Close.
 func (r *RepairPlan) Close() error { return r.dir.Close() }
 
-// salvageIdentity returns the identity of a directory, or a new one if that is lost.
-func salvageIdentity(dir *files.Offline, random func() uint64) (Identity, error) {
+// identityOrNew returns the identity of a directory, or a new one if that is lost.
+func identityOrNew(dir *files.Offline, random func() uint64) (Identity, error) {
 	identity, err := ReadIdentity(dir)
 	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, files.ErrChecksum) {
 		return NewIdentity(random), nil
@@ -143,10 +142,8 @@ func (r *RepairPlan) findOutcomes() error {
 		return nil
 	}
 
-	// Each lost entry has used one revision at most.
-	lostEntries := max(r.Last, end.Index) - end.Index
-	jump := chooseJump(highestRevision(state)+kv.Revision(lostEntries), r.dir.Disk().Now())
-	if err := r.salvage(log.Snapshots, readable.Entries, end, jump); err != nil {
+	jump, err := r.salvage(log.Snapshots, readable.Entries, end)
+	if err != nil {
 		return err
 	}
 
@@ -167,38 +164,38 @@ func (r *RepairPlan) findOutcomes() error {
 	return nil
 }
 
-// salvage sets r.salvaged to the state after a rollback to end, with what is intact in later snapshots and entries.
-func (r *RepairPlan) salvage(snapshots []string, entries []raft.Entry, end raft.Position, jump jump) error {
-	s := salvage{r.repaired.state.CloneState(), map[kv.LeaseID]bool{}, map[kv.Span]bool{}, nil}
-	var changes []kv.Request
-	for _, name := range lists.Last(snapshots, 1) {
-		newest, _ := ParseSnapshotName(name)
-		if newest.Last.Index <= end.Index {
-			break
-		}
-		file, err := r.dir.ReadSnapshot(name)
+// salvage sets r.salvaged to the state after a rollback to end, with what is intact in later snapshots and entries. It
+// returns the jump after which their writes have got new revisions, because the original ones are unknown.
+func (r *RepairPlan) salvage(snapshots []string, entries []raft.Entry, end raft.Position) (jump, error) {
+	// Each lost entry has used one revision at most.
+	lostEntries := kv.Revision(max(r.Last, end.Index) - end.Index)
+	state, changes := r.repaired.state.CloneState(), []kv.Request(nil)
+
+	if newest, _ := ParseSnapshotName(slices.Max(append(snapshots, ""))); newest.Last.Index > end.Index {
+		file, err := r.dir.ReadSnapshot(SnapshotName(&newest))
 		if err != nil {
-			return err
+			return jump{}, err
 		}
 
 		// A file that decodes, although its checksum is wrong, is another store's.
-		if snapshot, index := cutIndex(&newest, file); machine.New(offlineConfig()).Restore(bytes.NewReader(snapshot)) != nil {
-			s.state, changes = machine.Salvage(offlineConfig(), snapshot, index)
+		snapshot, index, spare := cutTrailer(&newest, file)
+		if isDamaged := machine.New(offlineConfig()).Restore(bytes.NewReader(snapshot)) != nil; isDamaged {
+			state, changes = machine.Salvage(offlineConfig(), snapshot, index, spare)
 			end = newest.Last
 		}
 	}
 
-	// The revisions of these writes are unknown, so they get new ones.
-	if err := s.state.Store().BumpRevision(jump.to - s.state.Store().Revision()); err != nil {
-		return err
+	chosen := chooseJump(max(highestRevision(r.repaired.state), highestRevision(state))+lostEntries, r.dir.Disk().Now())
+	if err := state.Store().BumpRevision(chosen.to - state.Store().Revision()); err != nil {
+		return jump{}, err
 	}
-	s.state = s.state.CloneState() // whose watch hub begins at that revision
-	r.salvaged = s.state
+	r.salvaged = state.CloneState() // whose watch hub begins at that revision
 
+	s := salvage{state: r.salvaged, certainLeases: map[kv.LeaseID]bool{}, skippedKeys: map[kv.Span]bool{}}
 	s.applySnapshot(changes)
 	err := s.applyLog(entries, end)
 	r.SkippedKeys, r.SkippedAuth = s.sortedSkippedKeys(), s.skippedAuth
-	return err
+	return chosen, err
 }
 
 // showsAuth reports whether an entry enables authentication or comes from a client that has logged in. A client
@@ -263,7 +260,7 @@ func usableSnapshots(dir *files.Offline, names []string) (usable []snapshotFile,
 		}
 
 		var corrected []byte
-		data, _ = cutIndex(&s, data)
+		data, _, _ = cutTrailer(&s, data)
 		s.Size = uint64(len(data))
 		switch {
 		case replica.IsSnapshotIntact(&s, data):

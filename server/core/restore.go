@@ -78,7 +78,7 @@ func (s *initialStore) encode(w io.Writer) (raft.Base, error) {
 	job := replica.SnapshotJob{Last: s.last, State: s.state}
 	size, checksum, err := job.Encode(w)
 	saved := raft.Snapshot{Last: s.last, Members: Members(), Size: size, Checksum: checksum}
-	return raft.Base{Term: s.last.Term, Snapshot: saved}, cmp.Or(err, writeIndex(w, &saved, job.Index))
+	return raft.Base{Term: s.last.Term, Snapshot: saved}, cmp.Or(err, writeTrailer(w, &saved, &job))
 }
 
 // write durably fills an empty directory.

@@ -1,50 +1,15 @@
 package core
 
 import (
-	"bytes"
 	"cmp"
-	"io"
 	"maps"
-	"math"
 	"slices"
 
-	"github.com/castaway-kv/castaway/internal/blocks"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/machine"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/replica"
 )
-
-// A snapshot's file ends with an index, which lets a salvage resume reading after a damaged block. The snapshot's size
-// and checksum don't cover it, so a node never reads it, whatever its release. Its header contains the name of the
-// snapshot, so no value in the store can be mistaken for it.
-const indexKind, indexVersion = "castaway index of ", 1
-
-func writeIndex(w io.Writer, s *raft.Snapshot, index []uint64) error {
-	b := blocks.NewWriter(w, indexKind+SnapshotName(s), indexVersion)
-	for _, n := range index {
-		b.Uvarint(n)
-	}
-	return b.Close()
-}
-
-// cutIndex splits the file of a snapshot. The index is nil if it's missing or damaged, and may then remain in the file.
-func cutIndex(s *raft.Snapshot, file []byte) (snapshot []byte, index []uint64) {
-	kind := indexKind + SnapshotName(s)
-	start := bytes.LastIndex(file, []byte(kind))
-	if start < 0 {
-		return file, nil
-	}
-
-	b := blocks.NewReader(bytes.NewReader(file[start:]), kind, indexVersion)
-	for b.More() {
-		index = append(index, b.Uvarint(math.MaxInt64))
-	}
-	if b.Err() != nil {
-		index = nil
-	}
-	return file[:start], index
-}
 
 // salvage applies the writes that follow a gap in a store's files.
 //
@@ -117,6 +82,8 @@ func (s *salvage) applyRequest(in replica.Request) {
 			return len(op.Compare) > 0
 		case kv.RangeRequest:
 			return op.Revision != 0
+		case kv.AuthRequest:
+			return givesAccess(op) && (in.Ticket != checkedTicket || s.namesPredecessor(op))
 		case kv.PutRequest:
 			isOwnLease := slices.ContainsFunc(timed.Leases, func(own kv.LeaseGrantRequest) bool { return own.ID == op.Lease })
 			return op.IgnoreValue || op.IgnoreLease || (op.Lease != 0 && !isOwnLease && !s.certainLeases[op.Lease])
@@ -130,6 +97,20 @@ func (s *salvage) applyRequest(in replica.Request) {
 		isApplied = err == nil
 	}
 	s.noteOutcome(request, isApplied)
+}
+
+func givesAccess(change kv.AuthRequest) bool {
+	actions := []kv.AuthAction{kv.UserAdd, kv.UserChangePassword, kv.UserGrantRole, kv.RoleGrantPermission}
+	return slices.Contains(actions, change.Action)
+}
+
+// namesPredecessor reports whether change is meant for a user or a role whose creation was skipped. The name may still
+// belong to an earlier one, whose deletion is lost.
+func (s *salvage) namesPredecessor(change kv.AuthRequest) bool {
+	return change.Action != kv.UserAdd && slices.ContainsFunc(s.skippedAuth, func(skipped kv.AuthRequest) bool {
+		return (skipped.Action == kv.UserAdd && skipped.User == change.User) ||
+			(skipped.Action == kv.RoleAdd && skipped.Role == change.Role)
+	})
 }
 
 // noteOutcome keeps track of what a request has done, or would have done.

@@ -12,6 +12,8 @@ import (
 	"github.com/castaway-kv/castaway/internal/testutil/depth"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/auth"
+	"github.com/castaway-kv/castaway/kv/machine"
+	"github.com/castaway-kv/castaway/replica"
 	"github.com/castaway-kv/castaway/server/internal/files"
 	"github.com/castaway-kv/castaway/server/internal/files/simdisk"
 )
@@ -34,7 +36,7 @@ func planRepair(t *testing.T, h *host, disk *simdisk.Disk) *RepairPlan {
 	return plan
 }
 
-// The keys arrive all at once, so that the commits are as large as they can be.
+// The keys arrive all at once, so that the commits are as large as they can be. Every other one has a ttl.
 func TestSalvageAfterAZeroedPage(t *testing.T) {
 	const numKeys, minKept = 10_000, 9800
 	valueOf := func(key string) string { return strings.Repeat(key, 200) }
@@ -43,7 +45,12 @@ func TestSalvageAfterAZeroedPage(t *testing.T) {
 		h := open(t, Config{})
 		for i := range numKeys {
 			key := fmt.Sprintf("%05d", i)
-			h.submit(kv.PutRequest{Key: key, Value: valueOf(key)}, func(kv.Response, error) {})
+			put := kv.PutRequest{Key: key, Value: valueOf(key), Lease: kv.LeaseID(i * (i % 2))}
+			request := kv.TimedRequest{Request: put}
+			if put.Lease != 0 {
+				request.Leases = []kv.LeaseGrantRequest{{ID: put.Lease, TTL: kv.MaxTTL}}
+			}
+			h.submit(request, func(kv.Response, error) {})
 		}
 		if h.settle(); folder == "snapshot" {
 			h.call(h.Defragment, func(kv.Response, error) {})
@@ -64,7 +71,7 @@ func TestSalvageAfterAZeroedPage(t *testing.T) {
 			}
 		}
 
-		// The first page has the leases and users, the 17th ends one block and begins the next, and the last has the index.
+		// The first page has the leases and users, the 17th ends one block and begins the next, and the last is in the trailer.
 		random := rand.New(rand.NewPCG(1, 2))
 		chosen := []page{pages[0], pages[16], pages[len(pages)-1]}
 		for range depth.Count(2, 200) {
@@ -78,7 +85,7 @@ func TestSalvageAfterAZeroedPage(t *testing.T) {
 			overwrite(disk, p.path, p.offset, make([]byte, min(pageSize, int(info.Size)-p.offset)))
 
 			plan := planRepair(t, h, disk)
-			if plan == nil { // only the index was hit
+			if plan == nil { // only the trailer was hit
 				continue
 			}
 			for pair := range plan.salvaged.Store().All() {
@@ -153,5 +160,47 @@ func TestSalvageSkipsWhatDependsOnTheGap(t *testing.T) {
 				t.Errorf("the salvage has the keys %v and the hashes %q", pairs, hashes)
 			}
 		})
+	}
+}
+
+func TestSalvageGivesNoDoubtfulAccess(t *testing.T) {
+	add := func(hash string) kv.Request { return kv.AuthRequest{Action: kv.UserAdd, User: "ann", Hash: hash} }
+	grant := kv.AuthRequest{Action: kv.UserGrantRole, User: "ann", Role: auth.Root}
+	apply := func(ticket uint64, requests ...kv.Request) *auth.User {
+		s := salvage{state: machine.New(offlineConfig())}
+		for _, request := range requests {
+			s.applyRequest(replica.Request{Ticket: ticket, Caller: FullAccess, Request: request})
+		}
+		return new(s.state.Auth()).User("ann")
+	}
+
+	if ann := apply(checkedTicket, add("only"), grant); len(ann.Roles) != 1 {
+		t.Errorf("a new user is %+v", ann)
+	}
+	if ann := apply(checkedTicket, add("before a lost deletion"), add("successor"), grant); len(ann.Roles) > 0 {
+		t.Errorf("a deleted user is %+v", ann)
+	}
+	if ann := apply(1, add("might have been refused")); ann != nil {
+		t.Errorf("an unchecked user is %+v", ann)
+	}
+}
+
+// The clock says nothing about such a store, and the snapshot has the only record of its revision.
+func TestSalvageOfAStoreAheadOfTheClock(t *testing.T) {
+	const revision = 1 << 51
+	h := open(t, Config{})
+	for i := range 100 {
+		h.do(kv.PutRequest{Key: fmt.Sprint(i), Value: strings.Repeat("v", 1000)})
+	}
+	state := h.load(h.export())
+	_ = state.Store().BumpRevision(revision)
+
+	h = open(t, Config{})
+	h.call(func(id uint64) { h.Import(id, state, CopyExactly) }, func(kv.Response, error) {})
+	h.settle()
+	disk := h.closeStore()()
+	overwrite(disk, listFiles(disk, "/data/snapshot")[0], 0, make([]byte, pageSize))
+	if plan := planRepair(t, h, disk); plan.NewRevision <= revision || plan.Salvage == nil {
+		t.Errorf("the store continues at revision %d with %+v", plan.NewRevision, plan.Salvage)
 	}
 }

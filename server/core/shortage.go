@@ -16,38 +16,45 @@ import (
 // file descriptors, and disk quotas aren't measured at all. After such a shortage, the node cuts the log back to its
 // last synced record, and refuses the writes beyond that. There is no mode to leave: the next write just tries again.
 
+// shortageReportTime is how long the status shows a failed commit if no other follows. Only a write would find out that
+// the shortage is over, and a server that looks unhealthy might not get any.
+const shortageReportTime = 10 * time.Second
+
 // shortage is what the log needs to continue after a failed commit.
 type shortage struct {
 	// committed is the writer as of the last successful commit. Until there is one, it is the writer after the records
 	// that begin the term, and those are in firstRecords.
 	committed    wal.Writer
 	firstRecords []wal.Encoded
-	// isUncut is set while the files may still hold the records of a failed commit.
-	isUncut bool
+	// needsCutBack is set while the files may still hold the records of a failed commit.
+	needsCutBack bool
 	// retryAt is when the node will try again to revoke expired leases without a request, on the clock for leases.
+	// It is 0 unless the last commit has failed.
 	retryAt time.Duration
 }
 
-// isLogShort reports whether a commit has just failed.
-func (c *Core) isLogShort() bool { return c.log.retryAt > c.clock.lease }
+// hasCommitFailed reports whether the last commit has failed, and retryAt hasn't passed by more than grace.
+func (c *Core) hasCommitFailed(grace time.Duration) bool {
+	return c.log.retryAt != 0 && c.log.retryAt+grace > c.clock.lease
+}
 
 // commitJob writes records to the log.
 type commitJob struct {
 	storage  Storage
 	records  []wal.Encoded
 	mustSync bool
-	// isUncut is as in shortage, and run updates it. hasAppended is set once the records may be in the files.
-	isUncut, hasAppended bool
+	// needsCutBack is as in shortage, and run updates it. hasAppended is set once the records may be in the files.
+	needsCutBack, hasAppended bool
 }
 
 func (j *commitJob) run() error {
-	if j.isUncut {
+	if j.needsCutBack {
 		if err := j.storage.CutBack(); err != nil {
 			return err
 		}
 	}
 
-	j.isUncut, j.hasAppended = false, true
+	j.needsCutBack, j.hasAppended = false, true
 	err := j.storage.Append(j.records)
 	if err == nil && j.mustSync {
 		err = j.storage.Sync()
@@ -59,7 +66,7 @@ func (j *commitJob) run() error {
 	}
 
 	cutErr := j.storage.CutBack()
-	j.isUncut = cutErr != nil
+	j.needsCutBack = cutErr != nil
 	return cmp.Or(cutErr, err)
 }
 
@@ -69,8 +76,10 @@ func (c *Core) dropUncommitted(job *commitJob, cause error) {
 	if c.IsStopping() {
 		return
 	}
-	c.noteFrequent(errorLevel, "writes fail until there are space, inodes, and file descriptors for the log again",
-		"data-dir", c.config.Dir, "error", cause)
+	if l.retryAt == 0 {
+		c.noteFrequent(errorLevel, "writes fail until there are space, inodes, and file descriptors for the log again",
+			"data-dir", c.config.Dir, "error", cause)
+	}
 	for l.applied.Index < l.durable {
 		c.applyDurable()
 	}
@@ -80,7 +89,7 @@ func (c *Core) dropUncommitted(job *commitJob, cause error) {
 		refusal = say.Errorf("%w: %v", refusal, cause)
 	}
 	outcome := refusal
-	if job.isUncut && job.hasAppended {
+	if job.needsCutBack && job.hasAppended {
 		outcome = kv.ErrTimeout // a restart may find these writes
 	}
 	for _, x := range l.calls {
@@ -94,13 +103,13 @@ func (c *Core) dropUncommitted(job *commitJob, cause error) {
 	}
 
 	l.calls, l.encoded, l.ahead, l.unsyncedBytes = nil, l.durable, load{}, 0
-	l.writer, l.isUncut, l.isAwaited = l.committed, job.isUncut, false
+	l.writer, l.needsCutBack, l.isAwaited = l.committed, job.needsCutBack, false
 	l.writer.Synced(l.synced.Record)
 	// The next volume must begin with a tiny record, or files.Log.FindCheckpoint could mistake its second file.
 	l.unwritten = append(slices.Clip(l.firstRecords), l.writer.Append(c.termVote()))
 
 	// A read that needs a revocation gets a second attempt, because the first one has released the ballast.
-	isRepeated := c.isLogShort()
+	isRepeated := c.hasCommitFailed(0)
 	l.retryAt = c.clock.lease + measurementInterval
 	for _, x := range c.waiting {
 		x.after = 0

@@ -172,11 +172,11 @@ func (c *Core) takeSnapshot(t *task, saved *raft.Snapshot) (err error) {
 	job.State, s.remainingBytes = nil, 0 // its memory can be freed while the old files are deleted
 
 	storage := c.storage
-	switch err := t.insist(func() error {
+	switch err := t.doAwaitingDescriptors(func() error {
 		return storage.InsertCheckpoint(checkpoint.Encode(saved.Size, saved.Checksum))
 	}); {
 	case files.IsShortage(err):
-		return cmp.Or(t.insist(c.removeUnusedSnapshots(saved.Last.Index)), kv.ErrNoSpace)
+		return cmp.Or(t.doAwaitingDescriptors(c.removeUnusedSnapshots(saved.Last.Index)), kv.ErrNoSpace)
 	case err != nil:
 		return err
 	}
@@ -187,9 +187,9 @@ func (c *Core) takeSnapshot(t *task, saved *raft.Snapshot) (err error) {
 // entries to repeat, which damage to that one record would lose, and the split is the first record of its commit.
 func (c *Core) awaitAllApplied(t *task) error {
 	for l := &c.log; ; {
-		l.isHeld = true
+		l.isPaused = true
 		err := t.until(func() bool { return l.applied.Index == l.encoded })
-		l.isHeld = false
+		l.isPaused = false
 		if err != nil || len(l.unwritten) == 0 {
 			return err
 		}
@@ -231,7 +231,7 @@ func (c *Core) saveSnapshot(t *task, job *replica.SnapshotJob, isTrial bool) (ra
 	save := func(w io.Writer) (name string, err error) {
 		writer.to = w
 		if saved.Size, saved.Checksum, err = job.Encode(writer); err == nil {
-			err = cmp.Or(writeIndex(writer, &saved, job.Index), writer.check(minFreeToShrink))
+			err = cmp.Or(writeTrailer(writer, &saved, job), writer.check(minFreeToShrink))
 		}
 		if isTrial {
 			return files.TrialName, err
@@ -248,7 +248,7 @@ func (c *Core) saveSnapshot(t *task, job *replica.SnapshotJob, isTrial bool) (ra
 // removeReplaced deletes the files that a snapshot and its checkpoint, which has the given number, have made obsolete.
 func (c *Core) removeReplaced(t *task, saved *raft.Snapshot, checkpoint uint64) error {
 	storage := c.storage
-	err := t.insist(func() error { return storage.Trim(checkpoint) })
+	err := t.doAwaitingDescriptors(func() error { return storage.Trim(checkpoint) })
 	// An import must not leave the old log behind, which would bring back the old state if the checkpoint were lost.
 	if c.snapshot.imported == nil {
 		err = c.noteRefusal(err)

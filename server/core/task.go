@@ -113,8 +113,8 @@ func (t *task) do(lane Lane, run func() error) error {
 	return result
 }
 
-// insist is like do, for a step of a snapshot that can't be given up. It waits for file descriptors if necessary.
-func (t *task) insist(run func() error) error {
+// doAwaitingDescriptors is like do, for a step of a snapshot that can't be given up.
+func (t *task) doAwaitingDescriptors(run func() error) error {
 	for {
 		if err := t.do(SnapshotLane, run); !files.LacksDescriptors(err) {
 			return err

@@ -101,7 +101,7 @@ func (c *Core) decideWrite(x *call) (decision, error) {
 	}
 	c.updateCost(x)
 
-	// This too keeps requests that will fail out of the log; see log.barrier.
+	// A salvage can't tell that a logged change has failed, so refuse it here.
 	if change, isChange := x.request.(kv.AuthRequest); isChange {
 		if _, _, err := new(c.machine.Auth()).Apply(change); err != nil {
 			return refuse, err

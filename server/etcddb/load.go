@@ -229,7 +229,7 @@ func readDeadlines(tx *bbolt.Tx, leases *lease.Lessor) error {
 	return bucket.ForEach(func(key, value []byte) error {
 		var terms termsRecord
 		_, err := binary.Decode(value, binary.BigEndian, &terms)
-		leases.Amend(kv.LeaseID(binary.BigEndian.Uint64(key)), terms.RenewedAt, terms.IsImplicit)
+		leases.SetTerms(kv.LeaseID(binary.BigEndian.Uint64(key)), terms.RenewedAt, terms.IsImplicit)
 		return err
 	})
 }

@@ -24,6 +24,7 @@ func (d *Dir) releaseBallast() {
 		return
 	}
 
+	d.lacksBallast.Store(d.hasBallast)
 	if path := d.join(emptyBallast); d.isEmptyFile(path) {
 		_ = d.truncate(path, 0)
 	}
@@ -45,7 +46,9 @@ func (d *Dir) growBallast(keepFree int64) {
 		path = d.join(writtenBallast)
 	}
 	written, _ := d.disk.Stat(path) // there may be none
-	if more := min(d.Free()-keepFree, maxBallastBytes-written.Size); more > 0 {
+	more := min(d.Free()-keepFree, maxBallastBytes-written.Size)
+	d.lacksBallast.Store(written.Size+more < maxBallastBytes)
+	if more > 0 {
 		d.disk.Reserve(path, written.Size+more)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"io"
 	"path/filepath"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/castaway-kv/castaway/internal/say"
@@ -55,12 +56,15 @@ type Dir struct {
 	// loaded lists the paths of the WAL files that Load has read.
 	loaded []string
 	log    volumeLog
-	// marker is the content of MarkerFile.
-	marker Marker
+	// marker is the content of MarkerFile. hasMarkerFailed is set if the last attempt to replace it has failed.
+	marker          Marker
+	hasMarkerFailed bool
 	// lastFullCheck is when checkPresent last looked for all needed files.
 	lastFullCheck time.Time
 	// wantsBallast is Options.Ballast. hasBallast follows it once Load has accepted the directory.
 	wantsBallast, hasBallast bool
+	// lacksBallast is set while the ballast is released or incomplete.
+	lacksBallast atomic.Bool
 
 	// mu guards the fields below. It is never held during a call of the disk, where the other group's call may be
 	// waiting on the same thread.

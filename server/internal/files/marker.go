@@ -97,7 +97,11 @@ func (d *Dir) keepMarker() error {
 }
 
 // Mark durably notes that the log must contain m.Record, which the caller has synced. The caller need not set m.Volume.
+// Because it's called regularly, it also restores the ballast after a full disk.
 func (d *Dir) Mark(m Marker) error {
+	if d.lacksBallast.Load() && d.Free() >= maxBallastBytes+minFreeBesideBallast {
+		d.growBallast(minFreeBesideBallast)
+	}
 	return d.mutateAllowingRefusal("writing "+MarkerFile, func() error { return d.advanceMarker(m) })
 }
 
@@ -114,12 +118,13 @@ func (d *Dir) advanceMarker(m Marker) error {
 		return nil
 	}
 
-	if d.traits.InBrowser && d.marker != (Marker{}) { // a shortage may have interrupted the last replacement
+	if d.traits.InBrowser && d.hasMarkerFailed { // then only the temporary file may be left
 		if err := d.keepMarker(); err != nil {
 			return err
 		}
 	}
-	if err := d.writeFile(MarkerFile, m.encode()); err != nil {
+	err := d.writeFile(MarkerFile, m.encode())
+	if d.hasMarkerFailed = err != nil && d.marker != (Marker{}); err != nil {
 		return err
 	}
 	d.marker = m

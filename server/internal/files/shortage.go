@@ -14,9 +14,13 @@ import (
 // IsShortage reports whether an operation has failed for lack of space, inodes, or file descriptors. Such an error isn't
 // permanent. A failed sync never counts, whatever its cause, because it leaves the content of the disk unknown.
 func IsShortage(err error) bool {
-	failed, _ := errors.AsType[*fs.PathError](err)
-	isSync := failed != nil && strings.Contains(failed.Op, "sync")
-	return LacksDescriptors(err) || (lacksSpace(err) && !isSync)
+	return LacksDescriptors(err) || (lacksSpace(err) && !isFailedSync(err))
+}
+
+// isFailedSync looks at the name of the system call, because tidwall/wal syncs in the middle of other operations.
+func isFailedSync(err error) bool {
+	failed, ok := errors.AsType[*fs.PathError](err)
+	return ok && strings.Contains(failed.Op, "sync")
 }
 
 // LacksDescriptors reports whether an operation has failed because the process or the system has too many open files.
@@ -35,7 +39,9 @@ func lacksSpace(err error) bool {
 func (d *Dir) CutBack() error {
 	return d.mutate("cutting the log back", func() error {
 		v := &d.log
-		_ = v.close(false) // the records that matter are synced below
+		if err := v.close(false); isFailedSync(err) { // the next sync would succeed, although data may be lost
+			return err
+		}
 		if d.Free() < minFreeBesideBallast {
 			d.releaseBallast()
 		}

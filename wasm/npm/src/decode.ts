@@ -218,8 +218,8 @@ const ERRORS: ((message: string, revision: number) => StoreError)[] = [
   (message) => new LeaseNotFoundError(message),
   (message) =>
     new NoSpaceError(
-      `${message}: if the quota (256 MiB by default; see status()) or the disk is too small for the keys ` +
-        "and their history, delete keys and call reclaimSpace(), which discards all history; " +
+      `${message}: if the disk is full, free some space; if the store has reached its quota (256 MiB by ` +
+        "default; see status()), delete keys and call reclaimSpace(), which discards all history; " +
         "if its history setting keeps too much, open the store with history: 0; " +
         MIN_BROWSER_SPACE,
     ),

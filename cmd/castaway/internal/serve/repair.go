@@ -82,6 +82,9 @@ func (o *repairOptions) repair(dir string, stdin io.Reader, stdout io.Writer) (e
 	if err := o.confirm(r, stdin, stdout); err != nil {
 		return err
 	}
+	if r.SavesNothing && !o.salvage {
+		return errors.New("a rollback would leave an empty store, so nothing was changed: use --salvage or a backup")
+	}
 
 	r.UseSalvage, r.DropAuth = o.salvage, o.dropAuth
 	if err := r.Apply(); errors.Is(err, server.ErrLosesAuth) {
@@ -133,7 +136,7 @@ func formatIntact(dir string) string {
 
 // formatPlan returns the lines that say what a repair of dir will do.
 func formatPlan(dir string, r *server.RepairPlan) string {
-	lost := "All later writes are lost, and the remaining files don't show how many there were."
+	lost := "Any later writes are lost, and the remaining files don't show how many there were."
 	switch {
 	case r.NewRevision == r.Revision:
 		lost = "No write is lost."
@@ -146,7 +149,7 @@ func formatPlan(dir string, r *server.RepairPlan) string {
 
 	text := fmt.Sprintf("%s is damaged: %s.\n%sA rollback returns to revision %d, with %s. %s%s\n",
 		dir, r.Damage.Detail, formatSkipped(r), r.Revision, english.Count(int(r.Keys), "key"), lost,
-		formatAccess(r.AuthEnabled, r.LosesAuth))
+		formatAccess(r.AuthEnabled && r.NewRevision != r.Revision, r.LosesAuth))
 	if s := r.Salvage; s != nil {
 		text += fmt.Sprintf("A salvage keeps %s, because it adds what is intact beyond the damage. The changes that "+
 			"were hit are lost, so keys and users can be missing, outdated, or back from deletion.%s\n",
@@ -177,7 +180,7 @@ func formatSkipped(r *server.RepairPlan) string {
 	if lines.Len() == 0 {
 		return ""
 	}
-	return "These later writes depend on lost data, so no repair can keep them:\n" + lines.String()
+	return "The later writes or deletions of these keys and users depend on lost data, so no repair can keep them:\n" + lines.String()
 }
 
 // formatAccess returns the sentence about authentication after a repair, if that needs one.

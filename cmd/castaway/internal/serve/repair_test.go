@@ -3,6 +3,7 @@ package serve
 import (
 	"bytes"
 	"errors"
+	"io"
 	"os"
 	"path/filepath"
 	"strings"
@@ -69,5 +70,23 @@ func TestRepairAsksForAnOutcome(t *testing.T) {
 				t.Errorf("the output lacks %q:\n%s", want, &out)
 			}
 		}
+	}
+}
+
+func TestRollbackNeverEmptiesAStore(t *testing.T) {
+	dir := newDamagedStore(t)
+	paths, _ := filepath.Glob(filepath.Join(dir, "log/*/*"))
+	data, _ := os.ReadFile(paths[0])
+	clear(data[:bytes.Index(data, []byte("before"))+1])
+	if err := os.WriteFile(paths[0], data, 0o600); err != nil {
+		t.Fatal(err)
+	}
+
+	if err := new(repairOptions{yes: true, rollBack: true}).repair(dir, nil, io.Discard); err == nil {
+		t.Error("a rollback has emptied the store")
+	}
+	err := new(repairOptions{yes: true, salvage: true}).repair(dir, nil, io.Discard)
+	if report, _ := server.Verify(dir); report.Keys != 1 {
+		t.Errorf("a salvage keeps %d keys: %v", report.Keys, err)
 	}
 }
