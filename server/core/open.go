@@ -164,6 +164,10 @@ func (c *Core) beginTerm(found *loaded) {
 		l.writer.Append(c.termVote()),
 		l.writer.Append(&raft.Append{Entries: []raft.Entry{noOp}}))
 	l.committed, l.firstRecords = l.writer, l.unwritten
+
+	// The marker may be behind the log that was loaded, and has to catch up even if these records don't fit.
+	first := l.unwritten[0]
+	l.synced = c.identity.Marker(wal.Encoded{Number: first.Number - 1, CRC: first.PreviousCRC})
 }
 
 func (c *Core) termVote() raft.TermVote {
