@@ -50,7 +50,7 @@ func TestLife(t *testing.T) {
 		l.onWatch = l.receive
 		l.create()
 
-		t.Repeat(actionsOf([]action{
+		actions := actionsOf([]action{
 			{5, "put", l.put},
 			{3, "put with a ttl", l.putWithTTL},
 			{2, "delete", l.delete},
@@ -74,7 +74,10 @@ func TestLife(t *testing.T) {
 			{2, "wait", l.wait},
 			{2, "set the clock", l.setClock},
 			{1, "", l.check},
-		}))
+		})
+		for range 3 { // some promises only break after several restarts, and one call takes 30 steps on average
+			t.Repeat(actions)
+		}
 		l.empty()
 	})
 }
