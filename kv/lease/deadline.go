@@ -50,11 +50,11 @@ func (l *Lessor) SetWallClock(now time.Duration, wall kv.WallTime) {
 	}
 }
 
-// Reschedule is for a lease whose renewal or revocation could not be logged. It returns to the deadline that was logged
-// last, and Expired returns the lease as soon as that has passed.
-func (l *Lessor) Reschedule(id kv.LeaseID) {
+// Reschedule is for a lease whose renewal or revocation could not be logged. It returns to the terms that were logged
+// last, ends at the time latest or before, and is returned by Expired as soon as it has ended.
+func (l *Lessor) Reschedule(id kv.LeaseID, latest time.Duration) {
 	if deadline, ok := l.Deadline(id); ok {
-		l.schedule(id, deadline, l.Terms(id))
+		l.schedule(id, min(deadline, latest), l.Terms(id))
 	}
 }
 

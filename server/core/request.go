@@ -30,6 +30,8 @@ type call struct {
 	since time.Duration
 	// leases are the implicit ones of a kv.TimedRequest, of which request is the inner one.
 	leases []kv.LeaseGrantRequest
+	// unrenewedEnd is, for a checkpoint, when its lease would have ended without the renewal, on the clock for leases.
+	unrenewedEnd time.Duration
 	// after is the revocation that must be applied before a read is served, or 0.
 	after raft.Index
 	// isBusy is set while a task works for the call.
@@ -137,13 +139,17 @@ func (c *Core) tryRead(x *call) bool {
 		return false
 	}
 
+	renewal, _ := x.request.(kv.LeaseKeepAliveRequest)
+	unrenewedEnd, _ := c.machine.Leases().Deadline(renewal.ID)
 	response, err := c.read(x.caller, x.request)
 	switch {
 	case errors.Is(err, lease.ErrExpired): // as in etcd, the keep-alive of an expired lease waits for the revocation
 		return false
 	case err == nil && c.movesDeadline(x.request):
-		checkpoint := kv.LeaseCheckpointRequest{ID: x.request.(kv.LeaseKeepAliveRequest).ID, Time: c.clock.wallTime()}
-		c.appendToLog(c.ownCall(checkpoint, func(_ kv.Response, err error) { c.answer(x, response, err) }))
+		request := kv.LeaseCheckpointRequest{ID: renewal.ID, Time: c.clock.wallTime()}
+		checkpoint := c.ownCall(request, func(_ kv.Response, err error) { c.answer(x, response, err) })
+		checkpoint.unrenewedEnd = unrenewedEnd
+		c.appendToLog(checkpoint)
 	default:
 		c.answer(x, response, err)
 	}

@@ -95,9 +95,9 @@ func (c *Core) dropUncommitted(job *commitJob, cause error) {
 	for _, x := range l.calls {
 		switch r := x.request.(type) {
 		case kv.LeaseCheckpointRequest:
-			c.machine.Leases().Reschedule(r.ID)
+			c.machine.Leases().Reschedule(r.ID, x.unrenewedEnd)
 		case kv.LeaseRevokeRequest:
-			c.machine.Leases().Reschedule(r.ID)
+			c.machine.Leases().Reschedule(r.ID, Never)
 		}
 		c.answer(x, nil, outcome)
 	}
