@@ -36,8 +36,8 @@
 // on the caller's goroutine after it has released the mutex. When the log has too many writes in progress, new ones
 // wait outside it.
 //
-// All writes that arrive during a sync share the next one (group commit). If the node runs out of space, inodes, or file
-// descriptors, it cuts the log back to its last synced record and refuses writes with kv.ErrNoSpace until they fit
+// All writes that arrive during a sync share the next one (group commit). If the node runs out of space, inodes, or
+// file descriptors, it cuts the log back to its last synced record and refuses writes with kv.ErrNoSpace until they fit
 // again. After a failed sync or any other error, it stops, since the state of the disk is then unknown. On restart, it
 // recovers from the data on disk.
 //

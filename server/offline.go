@@ -75,7 +75,8 @@ type RepairPlan struct {
 	// ErrLosesAuth unless you set DropAuth.
 	LosesAuth, DropAuth bool
 
-	// Salvage describes the other outcome, which Apply chooses if you set UseSalvage. It is nil if the two are the same.
+	// Salvage describes the other outcome, which Apply chooses if you set UseSalvage. It is nil if the two are the
+	// same.
 	Salvage    *Salvage
 	UseSalvage bool
 	// SkippedKeys and SkippedAuth list the intact writes that even a salvage has to skip, because they depend on lost
@@ -86,9 +87,9 @@ type RepairPlan struct {
 	inner *core.RepairPlan
 }
 
-// Salvage describes a repair that also keeps what is intact beyond the damage: the rest of a snapshot, and later writes,
-// deletions, and changes to users. Every value was committed at some time, but together they can form a state that never
-// existed. The keys from beyond the damage get new revisions and versions.
+// Salvage describes a repair that also keeps what is intact beyond the damage: the rest of a snapshot, and later
+// writes, deletions, and changes to users. Every value was committed at some time, but together they can form a state
+// that never existed. The keys from beyond the damage get new revisions and versions.
 type Salvage struct {
 	// Keys, AuthEnabled, and LosesAuth are as in RepairPlan.
 	Keys                   int64

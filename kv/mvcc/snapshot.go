@@ -25,8 +25,8 @@ import (
 // is not 0. The other fields of a change after the compacted revision are derived from earlier changes. So equal
 // stores have equal snapshots, and there is little redundancy that could be inconsistent.
 //
-// Version 2 has the same contents. It is used if a key has had more puts than its revisions would allow, as it can after
-// Follow, because releases that know only version 1 would call such a snapshot damaged.
+// Version 2 has the same contents. It is used if a key has had more puts than its revisions would allow, as it can
+// after Follow, because releases that know only version 1 would call such a snapshot damaged.
 const (
 	snapshotKind      = "castaway store"
 	snapshotVersion   = 1

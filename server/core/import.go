@@ -126,8 +126,8 @@ func (c *Core) checkImport(state *machine.Machine, mode ImportMode) error {
 	return nil
 }
 
-// importWithHistory is importState, and first saves the backup's history setting if the store takes that over. So a crash
-// can't leave the backup's data with another one.
+// importWithHistory is importState, and first saves the backup's history setting if the store takes that over. So a
+// crash can't leave the backup's data with another one.
 func (c *Core) importWithHistory(t *task, state *machine.Machine) error {
 	saved := state.HistorySetting
 	state.HistorySetting = "" // a directory keeps it in historyFile

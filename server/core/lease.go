@@ -29,8 +29,8 @@ func (c *Core) requestToLog(x *call) kv.Request {
 
 // completeGrant raises the TTL to the node's minimum, which may be different after a restart.
 //
-// It also gives the grant an odd ID with 47 random bits, unless it has an ID. A client that outlives the node's data, or
-// talks to a copy of it, must not hit on another client's lease, so the ID can't be derived from the directory.
+// It also gives the grant an odd ID with 47 random bits, unless it has an ID. A client that outlives the node's data,
+// or talks to a copy of it, must not hit on another client's lease, so the ID can't be derived from the directory.
 func (c *Core) completeGrant(grant kv.LeaseGrantRequest) kv.LeaseGrantRequest {
 	grant.TTL = max(grant.TTL, lease.MinTTL(c.config.ElectionTimeout))
 	for grant.ID == 0 {

@@ -69,7 +69,8 @@ func (l *life) checkContents() {
 
 	store := modelOf(l.machine)
 	if !l.log.needsCutBack {
-		l.limbo = nil
+		l.garbage[l.Status().Revision] += l.unsureGrowth
+		l.limbo, l.unsureGrowth = nil, 0
 	}
 	var mismatch error
 	var kept []model

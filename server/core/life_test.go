@@ -118,7 +118,9 @@ type life struct {
 	// garbage is the size of the history that each revision has added.
 	garbage        map[kv.Revision]int64
 	oldestPromised kv.Revision
-	setting        historySetting
+	// unsureGrowth is that of the writes with an unknown outcome, whose keys may come and expire between two checks.
+	unsureGrowth int64
+	setting      historySetting
 	// isSettingUnknown is set after an import that may have saved a setting without its data.
 	isSettingUnknown bool
 	// mayHaveAlarm is set once a stand-in for etcd has exceeded its quota.
@@ -275,7 +277,9 @@ func (l *life) write(request kv.Request, growth int64, apply func(model, moment)
 
 	response, err := l.change(func(id uint64) { l.Submit(id, FullAccess, request) }, apply)
 	switch {
-	case err == nil, MayHaveApplied(err), slices.Contains(expected, err):
+	case MayHaveApplied(err):
+		l.unsureGrowth += 2 * growth // with the deletions
+	case err == nil, slices.Contains(expected, err):
 	case !errors.Is(err, kv.ErrNoSpace):
 		l.t.Fatalf("errors: %.80v returns %v", request, err)
 	case !exceedsQuota && !isUnderAlarm && !l.wasShort:

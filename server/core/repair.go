@@ -100,8 +100,8 @@ func identityOrNew(dir *files.Offline, random func() uint64) (Identity, error) {
 	return identity, err
 }
 
-// findOutcomes fills in r. A rollback returns to the newest state that the intact snapshots and WAL records can rebuild,
-// and a salvage continues from there.
+// findOutcomes fills in r. A rollback returns to the newest state that the intact snapshots and WAL records can
+// rebuild, and a salvage continues from there.
 func (r *RepairPlan) findOutcomes() error {
 	log, err := r.dir.ReadLog()
 	if err != nil {

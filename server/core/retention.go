@@ -19,7 +19,8 @@ var historyFile = files.Optional{Name: files.HistoryFile, IsOwn: func(data []byt
 	return err == nil && (string(data) == c.Encode() || string(data) == recentByDefault)
 }}
 
-// recentByDefault is the setting of a store that was created without a choice, and the only one that an import replaces.
+// recentByDefault is the setting of a store that was created without a choice, and the only one that an import
+// replaces.
 const recentByDefault = `{"recent":true}` + "\n"
 
 // Encode returns a valid setting that was chosen, as a directory or a backup stores it.

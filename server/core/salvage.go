@@ -85,8 +85,9 @@ func (s *salvage) applyRequest(in replica.Request) {
 		case kv.AuthRequest:
 			return givesAccess(op) && (in.Ticket != checkedTicket || s.namesPredecessor(op))
 		case kv.PutRequest:
-			isOwnLease := slices.ContainsFunc(timed.Leases, func(own kv.LeaseGrantRequest) bool { return own.ID == op.Lease })
-			return op.IgnoreValue || op.IgnoreLease || (op.Lease != 0 && !isOwnLease && !s.certainLeases[op.Lease])
+			isItsGrant := func(grant kv.LeaseGrantRequest) bool { return grant.ID == op.Lease }
+			isCertain := op.Lease == 0 || s.certainLeases[op.Lease] || slices.ContainsFunc(timed.Leases, isItsGrant)
+			return op.IgnoreValue || op.IgnoreLease || !isCertain
 		}
 		return false
 	})

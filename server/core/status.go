@@ -31,7 +31,8 @@ func (c *Core) Status() Status {
 		Term: c.log.applied.Term, Leader: c.identity.Member, LeaderChanges: 1,
 		PendingProposals: len(c.log.calls), Index: c.log.last(), Applied: c.log.applied.Index,
 		Revision: store.Revision(), Compacted: store.Compacted(), Size: quotaSize(c.machine),
-		Alarms: c.machine.Alarms(), Auth: c.machine.Auth(), DiskFull: c.disk.refusesGrowth || c.hasCommitFailed(shortageReportTime),
+		Alarms: c.machine.Alarms(), Auth: c.machine.Auth(),
+		DiskFull: c.disk.refusesGrowth || c.hasCommitFailed(shortageReportTime),
 	}
 }
 

@@ -88,8 +88,9 @@ func writeBuckets(ctx context.Context, db *bbolt.DB, state *machine.Machine) err
 		key := binary.BigEndian.AppendUint64(nil, uint64(id))
 		leases.put(key, etcdformat.Marshal(&leaseRecord{ID: int64(id), Remaining_TTL: int64(ttl)}))
 		if terms := state.Leases().Terms(id); terms.RenewedAt != 0 {
-			record, _ := binary.Append(nil, binary.BigEndian, termsRecord{terms.RenewedAt, terms.IsImplicit}) // can't fail
-			deadlines.put(key, record)
+			record := termsRecord{terms.RenewedAt, terms.IsImplicit}
+			value, _ := binary.Append(nil, binary.BigEndian, record) // can't fail
+			deadlines.put(key, value)
 		}
 	}
 

@@ -48,8 +48,8 @@ func (n *Node) explainLimit(err error) error {
 	case errors.Is(err, kv.ErrTTLTooLarge):
 		return fmt.Errorf("%w: the maximum is %d seconds", err, int64(kv.MaxTTL))
 	case errors.Is(err, kv.ErrNoSpace) && limits.Quota >= 0:
-		return fmt.Errorf("%w: free disk space, unless the store's %d bytes are close to Config.Limits.Quota, which is "+
-			"%d; then delete keys or raise the quota", err, n.Status().Size, limits.Quota)
+		return fmt.Errorf("%w: free disk space, unless the store's %d bytes are close to Config.Limits.Quota, "+
+			"which is %d; then delete keys or raise the quota", err, n.Status().Size, limits.Quota)
 	}
 	return err
 }

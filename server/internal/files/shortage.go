@@ -11,8 +11,8 @@ import (
 	"syscall"
 )
 
-// IsShortage reports whether an operation has failed for lack of space, inodes, or file descriptors. Such an error isn't
-// permanent. A failed sync never counts, whatever its cause, because it leaves the content of the disk unknown.
+// IsShortage reports whether an operation has failed for lack of space, inodes, or file descriptors. Such an error
+// isn't permanent. A failed sync never counts, whatever its cause, because it leaves the content of the disk unknown.
 func IsShortage(err error) bool {
 	return LacksDescriptors(err) || (lacksSpace(err) && !isFailedSync(err))
 }
@@ -34,8 +34,9 @@ func lacksSpace(err error) bool {
 		(runtime.GOOS == "windows" && errors.Is(err, windowsDiskFull))
 }
 
-// CutBack durably removes the records that were appended since the last successful Sync or Flush. After a shortage in one
-// of these three, it must succeed before the next Append, which will start a new volume. It also releases the ballast.
+// CutBack durably removes the records that were appended since the last successful Sync or Flush. After a shortage in
+// one of these three, it must succeed before the next Append, which will start a new volume. It also releases the
+// ballast.
 func (d *Dir) CutBack() error {
 	return d.mutate("cutting the log back", func() error {
 		v := &d.log

@@ -180,7 +180,8 @@ func formatSkipped(r *server.RepairPlan) string {
 	if lines.Len() == 0 {
 		return ""
 	}
-	return "The later writes or deletions of these keys and users depend on lost data, so no repair can keep them:\n" + lines.String()
+	return "The later writes or deletions of these keys and users depend on lost data, so no repair can keep them:\n" +
+		lines.String()
 }
 
 // formatAccess returns the sentence about authentication after a repair, if that needs one.
