@@ -38,7 +38,8 @@ func TestReadIntact(t *testing.T) {
 		data := file.Bytes()
 		var damaged []int
 		for _, at := range rapid.SliceOfNDistinct(rapid.IntRange(start, len(data)-headerSize-1), 0, 3, rapid.ID).Draw(t, "damage") {
-			if data[at]++; at >= firstBlock {
+			data[at]++
+			if at >= firstBlock {
 				damaged = append(damaged, (at-firstBlock)/(headerSize+BlockSize))
 			}
 		}

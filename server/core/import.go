@@ -88,7 +88,8 @@ func (c *Core) Import(id uint64, state *machine.Machine, mode ImportMode) {
 		}
 
 		var delay time.Duration
-		if store := state.Store(); mode != CopyExactly {
+		if mode != CopyExactly {
+			store := state.Store()
 			jump := chooseJump(max(c.machine.Store().Revision(), store.Revision()), c.clock.wall)
 			store.Follow(jump.to)
 			delay = jump.delayFor(store.Revision())

@@ -82,7 +82,8 @@ func (l *life) checkContents() {
 			kept = append(kept, m)
 		}
 	}
-	if l.models = kept; len(kept) == 0 {
+	l.models = kept
+	if len(kept) == 0 {
 		l.t.Fatalf("%v", mismatch)
 	}
 	if err := machine.CheckInvariants(l.machine); err != nil {

@@ -133,7 +133,8 @@ func (l *life) loseStore() {
 	b := l.backups[pickRecent(l, "backup", l.backups)]
 	isExact := pick(l, "exact copy", false, false, false, true)
 	l.client.stream, l.interruption = nil, nil
-	if l.noteRollback(); isExact {
+	l.noteRollback()
+	if isExact {
 		l.forgetRevisions()
 	}
 
@@ -251,7 +252,8 @@ func (l *life) repair() {
 		return plan.Apply()
 	})
 	l.start()
-	if l.settle(); !l.IsOpen() {
+	l.settle()
+	if !l.IsOpen() {
 		l.t.Fatalf("damage: the repaired store doesn't open: %v", l.Err())
 	}
 
@@ -269,7 +271,8 @@ func (l *life) repair() {
 
 	for id, lease := range store.leases {
 		terms := l.machine.Leases().Terms(id)
-		if lease.isImplicit = terms.IsImplicit; terms.RenewedAt != 0 {
+		lease.isImplicit = terms.IsImplicit
+		if terms.RenewedAt != 0 {
 			lease.deadline = time.Unix(0, int64(terms.RenewedAt)).Add(lease.ttl)
 		}
 		store.leases[id] = lease

@@ -384,7 +384,8 @@ func (l *life) reopen() {
 	if pick(l, "cleanly", true, false) {
 		l.Close()
 		l.drain()
-		if l.settle(); l.Err() != nil {
+		l.settle()
+		if l.Err() != nil {
 			l.t.Fatalf("shortage: closing returns %v", l.Err())
 		}
 	} else {

@@ -144,7 +144,8 @@ func (l *life) renew() {
 	}
 
 	response, ok := l.write(kv.LeaseKeepAliveRequest{ID: id}, 0, func(m model, began moment) {
-		if lease := m.leases[id]; !hasExpired {
+		lease := m.leases[id]
+		if !hasExpired {
 			m.leases[id] = lease.renewed(!lease.deadline.IsZero(), began, l.now)
 		}
 	})
@@ -168,7 +169,8 @@ func (l *life) changeUser() {
 
 	l.salvageable[name] = false
 	_, l.salvageable[name] = l.write(request, 0, func(m model, _ moment) {
-		if m.users[name] = true; request.Action == kv.UserDelete {
+		m.users[name] = true
+		if request.Action == kv.UserDelete {
 			delete(m.users, name)
 		}
 	})

@@ -158,7 +158,8 @@ func (r *RepairPlan) findOutcomes() error {
 	hadAuth := log.Marker.HadAuth || slices.ContainsFunc(readable.Entries, showsAuth)
 	losesAuth := func(users auth.State) bool { return !users.Enabled() && (hadAuth || users.User(auth.Root) != nil) }
 	r.LosesAuth = losesAuth(state.Auth())
-	if users := r.salvaged.Auth(); r.salvaged.Hash() != state.Hash() {
+	if r.salvaged.Hash() != state.Hash() {
+		users := r.salvaged.Auth()
 		r.Salvage = &Salvage{r.salvaged.Store().Len(), users.Enabled(), losesAuth(users)}
 	}
 	return nil

@@ -52,7 +52,8 @@ func TestSalvageAfterAZeroedPage(t *testing.T) {
 			}
 			h.submit(request, func(kv.Response, error) {})
 		}
-		if h.settle(); folder == "snapshot" {
+		h.settle()
+		if folder == "snapshot" {
 			h.call(h.Defragment, func(kv.Response, error) {})
 			h.settle()
 		}
@@ -95,7 +96,8 @@ func TestSalvageAfterAZeroedPage(t *testing.T) {
 			}
 			fewest = min(fewest, plan.salvaged.Store().Len())
 		}
-		if t.Logf("after damage to the %s, at least %d keys are kept", folder, fewest); fewest < minKept {
+		t.Logf("after damage to the %s, at least %d keys are kept", folder, fewest)
+		if fewest < minKept {
 			t.Errorf("want %d", minKept)
 		}
 	}

@@ -26,7 +26,8 @@ func TestFailedSyncDuringShortageStops(t *testing.T) {
 	}
 
 	h.submit(kv.PutRequest{Key: "refused"}, func(kv.Response, error) {})
-	if h.settle(); !errors.Is(h.Err(), syscall.EIO) {
+	h.settle()
+	if !errors.Is(h.Err(), syscall.EIO) {
 		t.Errorf("the store's error is %v", h.Err())
 	}
 }
@@ -36,7 +37,8 @@ func TestStatusShowsShortages(t *testing.T) {
 	expect := func(when string, want bool) {
 		t.Helper()
 		h.submit(kv.PutRequest{Key: "k"}, func(kv.Response, error) {})
-		if h.settle(); h.Status().DiskFull != want {
+		h.settle()
+		if h.Status().DiskFull != want {
 			t.Errorf("DiskFull is %t %s", !want, when)
 		}
 	}

@@ -124,7 +124,8 @@ func (d *Dir) advanceMarker(m Marker) error {
 		}
 	}
 	err := d.writeFile(MarkerFile, m.encode())
-	if d.hasMarkerFailed = err != nil && d.marker != (Marker{}); err != nil {
+	d.hasMarkerFailed = err != nil && d.marker != (Marker{})
+	if err != nil {
 		return err
 	}
 	d.marker = m
