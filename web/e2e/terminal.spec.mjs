@@ -135,7 +135,10 @@ test("a downloaded store loads elsewhere, and replaces data only with permission
   await load(page, snapshot);
   await button(page, "Replace it").click();
   await expect(output(page)).toContainText("Loaded my.snapshot.");
-  const raised = "Keys by revision. color: red at revision 7, blue at revision 8. Compacted at revision 6";
+  await expect(keys(second)).toHaveAccessibleName(/Compacted at revision \d{13,14}$/);
+  const jump = Number((await keys(second).getAttribute("aria-label")).match(/\d+$/)[0]);
+  const history = `color: red at revision ${jump + 1}, blue at revision ${jump + 2}`;
+  const raised = `Keys by revision. ${history}. Compacted at revision ${jump}`;
   await expect(keys(second)).toHaveAccessibleName(raised);
   await expectFitsWidth(page);
   await screenshot(page, "terminal-loaded-360");
