@@ -13,6 +13,7 @@ import (
 	"github.com/castaway-kv/castaway/server/authconfig"
 	"github.com/castaway-kv/castaway/server/backend"
 	"github.com/castaway-kv/castaway/server/extras"
+	"github.com/castaway-kv/castaway/server/standalone"
 )
 
 // Served executes test programs on our full server through gRPC, in a synctest bubble. The embedded state machine
@@ -31,12 +32,13 @@ func NewServed(p Program) (*Served, error) {
 		return nil, err
 	}
 
-	node, err := server.Open(server.Config{
-		ElectionTimeout: electionTicks * tickMs * time.Millisecond, Compaction: server.Compaction{KeepAll: true},
+	standIn, err := standalone.Open(standalone.Config{
+		ElectionTimeout: electionTicks * tickMs * time.Millisecond, EtcdSchedule: true,
 	})
 	if err != nil {
 		return nil, err
 	}
+	node := (*server.Node)(standIn)
 
 	member := backend.Of(node)
 	config := api.Config{Authenticator: authenticator}

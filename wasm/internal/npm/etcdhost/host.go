@@ -16,6 +16,7 @@ import (
 	"github.com/castaway-kv/castaway/server"
 	"github.com/castaway-kv/castaway/server/api"
 	"github.com/castaway-kv/castaway/server/backend"
+	"github.com/castaway-kv/castaway/server/standalone"
 )
 
 // Host runs the operations of one node or cluster. Its methods never block.
@@ -125,10 +126,11 @@ func (h *Host) execute(ctx context.Context, o *operation, command []byte, r *Res
 var errNoMember = errors.New("connection refused: there is no such member")
 
 func (h *Host) startNode(urls []string) error {
-	node, err := server.Open(server.Config{Compaction: server.Compaction{KeepAll: true}})
+	standIn, err := standalone.Open(standalone.Config{EtcdSchedule: true})
 	if err != nil {
 		return err
 	}
+	node := (*server.Node)(standIn)
 
 	member := backend.Of(node)
 	config := api.Config{Name: "default", ClientURLs: urls, Quota: machine.DefaultQuota, Unlimited: true}
