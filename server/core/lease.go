@@ -97,7 +97,7 @@ func (c *Core) showsExpired(request kv.Request) bool {
 
 	// Waiting is cheaper than a long search, unless it would make the read fail.
 	maxKeys := int(c.machine.Budget())
-	if c.hasCommitFailed(0) {
+	if c.hasJustFailed() {
 		maxKeys = math.MaxInt
 	}
 

@@ -170,23 +170,23 @@ func (r *RepairPlan) findOutcomes() error {
 func (r *RepairPlan) salvage(snapshots []string, entries []raft.Entry, end raft.Position) (jump, error) {
 	// Each lost entry has used one revision at most.
 	lostEntries := kv.Revision(max(r.Last, end.Index) - end.Index)
-	state, changes := r.repaired.state.CloneState(), []kv.Request(nil)
 
-	if newest, _ := ParseSnapshotName(slices.Max(append(snapshots, ""))); newest.Last.Index > end.Index {
+	// A damaged snapshot is a better start than the rollback if it's newer.
+	state, changes := r.repaired.state.CloneState(), []kv.Request(nil)
+	newest, _ := ParseSnapshotName(slices.Max(append(snapshots, "")))
+	if newest.Last.Index > end.Index {
 		file, err := r.dir.ReadSnapshot(SnapshotName(&newest))
 		if err != nil {
 			return jump{}, err
 		}
-
-		// A file that decodes, although its checksum is wrong, is another store's.
-		snapshot, index, spare := cutTrailer(&newest, file)
-		if isDamaged := machine.New(offlineConfig()).Restore(bytes.NewReader(snapshot)) != nil; isDamaged {
+		if snapshot, index, spare := cutTrailer(&newest, file); !isFromAnotherStore(snapshot) {
 			state, changes = machine.Salvage(offlineConfig(), snapshot, index, spare)
 			end = newest.Last
 		}
 	}
 
-	chosen := chooseJump(max(highestRevision(r.repaired.state), highestRevision(state))+lostEntries, r.dir.Disk().Now())
+	used := max(highestRevision(r.repaired.state), highestRevision(state)) + lostEntries
+	chosen := chooseJump(used, r.dir.Disk().Now())
 	if err := state.Store().BumpRevision(chosen.to - state.Store().Revision()); err != nil {
 		return jump{}, err
 	}
@@ -197,6 +197,11 @@ func (r *RepairPlan) salvage(snapshots []string, entries []raft.Entry, end raft.
 	err := s.applyLog(entries, end)
 	r.SkippedKeys, r.SkippedAuth = s.sortedSkippedKeys(), s.skippedAuth
 	return chosen, err
+}
+
+// isFromAnotherStore reports whether a snapshot that doesn't match its name decodes anyway, which damage would prevent.
+func isFromAnotherStore(snapshot []byte) bool {
+	return machine.New(offlineConfig()).Restore(bytes.NewReader(snapshot)) == nil
 }
 
 // showsAuth reports whether an entry enables authentication or comes from a client that has logged in. A client

@@ -7,6 +7,7 @@ import (
 
 	"github.com/castaway-kv/castaway/internal/say"
 	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/replica"
 	"github.com/castaway-kv/castaway/replica/wal"
 	"github.com/castaway-kv/castaway/server/internal/files"
@@ -33,9 +34,12 @@ type shortage struct {
 	retryAt time.Duration
 }
 
-// hasCommitFailed reports whether the last commit has failed, and retryAt hasn't passed by more than grace.
-func (c *Core) hasCommitFailed(grace time.Duration) bool {
-	return c.log.retryAt != 0 && c.log.retryAt+grace > c.clock.lease
+// hasJustFailed reports whether the last commit has failed, and the next attempt isn't due yet.
+func (c *Core) hasJustFailed() bool { return c.clock.lease < c.log.retryAt }
+
+// showsShortage reports whether the last commit has failed, and recently enough for the status to show it.
+func (c *Core) showsShortage() bool {
+	return c.log.retryAt != 0 && c.clock.lease < c.log.retryAt+shortageReportTime
 }
 
 // commitJob writes records to the log.
@@ -92,24 +96,12 @@ func (c *Core) dropUncommitted(job *commitJob, cause error) {
 	if job.needsCutBack && job.hasAppended {
 		outcome = kv.ErrTimeout // a restart may find these writes
 	}
-	for _, x := range l.calls {
-		switch r := x.request.(type) {
-		case kv.LeaseCheckpointRequest:
-			c.machine.Leases().Reschedule(r.ID, x.unrenewedEnd)
-		case kv.LeaseRevokeRequest:
-			c.machine.Leases().Reschedule(r.ID, Never)
-		}
-		c.answer(x, nil, outcome)
-	}
-
-	l.calls, l.encoded, l.ahead, l.unsyncedBytes = nil, l.durable, load{}, 0
-	l.writer, l.needsCutBack, l.isAwaited = l.committed, job.needsCutBack, false
-	l.writer.Synced(l.synced.Record)
-	// The next volume must begin with a tiny record, or files.Log.FindCheckpoint could mistake its second file.
-	l.unwritten = append(slices.Clip(l.firstRecords), l.writer.Append(c.termVote()))
+	c.failLogged(outcome)
+	l.rewind(c.termVote())
+	l.needsCutBack = job.needsCutBack
 
 	// A read that needs a revocation gets a second attempt, because the first one has released the ballast.
-	isRepeated := c.hasCommitFailed(0)
+	isRepeated := c.hasJustFailed()
 	l.retryAt = c.clock.lease + measurementInterval
 	for _, x := range c.waiting {
 		x.after = 0
@@ -117,4 +109,29 @@ func (c *Core) dropUncommitted(job *commitJob, cause error) {
 			c.answer(x, nil, refusal)
 		}
 	}
+}
+
+// failLogged answers the calls whose entries are about to be dropped, and undoes what they did to the leases' timers.
+func (c *Core) failLogged(err error) {
+	for _, x := range c.log.calls {
+		switch r := x.request.(type) {
+		case kv.LeaseCheckpointRequest:
+			c.machine.Leases().Reschedule(r.ID, x.unrenewedEnd)
+		case kv.LeaseRevokeRequest:
+			c.machine.Leases().Reschedule(r.ID, Never)
+		}
+		c.answer(x, nil, err)
+	}
+}
+
+// rewind forgets all that follows the last successful commit, whose entries must have been applied.
+func (l *log) rewind(current raft.TermVote) {
+	l.calls, l.encoded = nil, l.durable
+	l.ahead, l.unsyncedBytes = load{}, 0
+	l.isAwaited = false
+
+	l.writer = l.committed
+	l.writer.Synced(l.synced.Record)
+	// The next volume must begin with a tiny record, or files.Log.FindCheckpoint could mistake its second file.
+	l.unwritten = append(slices.Clip(l.firstRecords), l.writer.Append(current))
 }

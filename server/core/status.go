@@ -32,7 +32,7 @@ func (c *Core) Status() Status {
 		PendingProposals: len(c.log.calls), Index: c.log.last(), Applied: c.log.applied.Index,
 		Revision: store.Revision(), Compacted: store.Compacted(), Size: quotaSize(c.machine),
 		Alarms: c.machine.Alarms(), Auth: c.machine.Auth(),
-		DiskFull: c.disk.refusesGrowth || c.hasCommitFailed(shortageReportTime),
+		DiskFull: c.disk.refusesGrowth || c.showsShortage(),
 	}
 }
 

@@ -265,7 +265,7 @@ class OriginFiles implements Files {
    *
    * The node stops a snapshot before it takes the log's space. But Chromium doubles the space of an open file as it
    * grows, so one small write to a snapshot can use up the whole reserve. Closing the file returns the excess, so other
-   * operations wait for that instead of failing, which would stop the node.
+   * operations wait for that instead of failing.
    */
   async #withReserve<T>(operation: () => T | Promise<T>, file?: number): Promise<T | undefined> {
     let snapshot: OpenSnapshot | undefined;

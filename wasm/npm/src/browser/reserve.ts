@@ -32,10 +32,10 @@ const FIRST_FILL_BYTES = 64 << 10;
 /**
  * Space that the store sets aside, both on the disk and in the origin's quota.
  *
- * To keep room for deletions, the node refuses puts before the disk is full, for which it must know the free
- * space. Browsers don't tell: Chromium's `navigator.storage.estimate()`
- * always reports 10 GB more than is used. Instead, a write that lacks space empties a block of the
- * reserve and succeeds, and the node is told that the remaining blocks are the free space.
+ * To keep room for deletions, the node refuses puts before the disk is full, for which it must know the free space.
+ * Browsers don't tell: Chromium's `navigator.storage.estimate()` always reports 10 GB more than is used. Instead, a
+ * write that lacks space empties a block of the reserve and succeeds, and the node is told that the remaining blocks
+ * are the free space.
  *
  * Chromium keeps an index of file names. If the disk has no room for an update, the browser either crashes or stops
  * using the index, and a file that is closed in that state stays locked until a restart. The reserve therefore never
