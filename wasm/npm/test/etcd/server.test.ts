@@ -44,6 +44,15 @@ describe("a node", () => {
     expect(BigInt(await etcd.lease(60, { autoKeepAlive: false }).grant())).toBeGreaterThan(2n ** 62n);
   });
 
+  test("keeps the alarm NOSPACE until a client disarms it, as etcd does", async () => {
+    const etcd = connect((await closing(startNode())).options());
+    const alarm = { memberID: 1, alarm: "NOSPACE" } as const;
+    await etcd.maintenance.alarm({ ...alarm, action: "Activate" });
+    await expect(etcd.put("a").value("1")).rejects.toThrow("database space exceeded");
+    await etcd.maintenance.alarm({ ...alarm, action: "Deactivate" });
+    await etcd.put("a").value("1");
+  });
+
   test("has users and tokens, through a port", async () => {
     const { endpoints: hosts } = await closing(startNode({ port: 0 }));
     const anonymous = connect({ hosts });
