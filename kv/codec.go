@@ -65,6 +65,7 @@ const (
 	rangeMaxModRevision    = 11
 	rangeMinCreateRevision = 12
 	rangeMaxCreateRevision = 13
+	rangeExcept            = 14
 
 	putKey         = 1
 	putValue       = 2
@@ -74,6 +75,7 @@ const (
 	putIgnoreLease = 6
 
 	deletePrevKV = 3
+	deleteExcept = 4
 
 	txnCompare = 1
 	txnSuccess = 2
@@ -85,6 +87,7 @@ const (
 	compareNumber   = 4
 	compareValue    = 5
 	compareEnd      = 6
+	compareExcept   = 7
 
 	compactRevision = 1
 
@@ -126,6 +129,7 @@ func AppendRequest(dst []byte, r Request) []byte {
 	case DeleteRangeRequest:
 		dst = appendSpan(append(dst, kindDeleteRange), r.Span)
 		dst = appendFlag(dst, deletePrevKV, r.PrevKV)
+		dst = appendText(dst, deleteExcept, r.Except)
 	case TxnRequest:
 		// Transactions are encoded here, not in a helper: mutual recursion would make dst escape to the heap.
 		dst = append(dst, kindTxn)
@@ -189,7 +193,8 @@ func appendRange(dst []byte, r RangeRequest) []byte {
 	dst = appendNumber(dst, rangeMinModRevision, uint64(r.MinModRevision))
 	dst = appendNumber(dst, rangeMaxModRevision, uint64(r.MaxModRevision))
 	dst = appendNumber(dst, rangeMinCreateRevision, uint64(r.MinCreateRevision))
-	return appendNumber(dst, rangeMaxCreateRevision, uint64(r.MaxCreateRevision))
+	dst = appendNumber(dst, rangeMaxCreateRevision, uint64(r.MaxCreateRevision))
+	return appendText(dst, rangeExcept, r.Except)
 }
 
 // appendPut appends the binary encoding of r's nonzero fields to dst.
@@ -226,6 +231,7 @@ func appendCompare(dst []byte, c Compare) []byte {
 	dst = appendNumber(dst, compareNumber, uint64(c.Number))
 	dst = appendText(dst, compareValue, c.Value)
 	dst = appendText(dst, compareEnd, c.End)
+	dst = appendText(dst, compareExcept, c.Except)
 	return append(dst, 0)
 }
 
@@ -305,7 +311,7 @@ func (d *decoder) request(maxNesting int) (r Request) {
 	case kindPut:
 		r = d.putRequest()
 	case kindDeleteRange:
-		r = DeleteRangeRequest{Span: d.span(), PrevKV: d.flag(deletePrevKV)}
+		r = DeleteRangeRequest{Span: d.span(), PrevKV: d.flag(deletePrevKV), Except: d.text(deleteExcept)}
 	case kindTxn:
 		r = d.txnRequest(maxNesting - 1)
 	case kindCompact:
@@ -353,6 +359,7 @@ func (d *decoder) rangeRequest() RangeRequest {
 		MaxModRevision:    Revision(d.number(rangeMaxModRevision)),
 		MinCreateRevision: Revision(d.number(rangeMinCreateRevision)),
 		MaxCreateRevision: Revision(d.number(rangeMaxCreateRevision)),
+		Except:            d.text(rangeExcept),
 	}
 }
 
@@ -427,6 +434,7 @@ func (d *decoder) compare() Compare {
 		Number:   int64(d.number(compareNumber)),
 		Value:    d.text(compareValue),
 		End:      d.text(compareEnd),
+		Except:   d.text(compareExcept),
 	}
 	d.endFields("a comparison")
 	return c

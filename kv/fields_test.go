@@ -17,6 +17,9 @@ func samples(t *testing.T) []kv.Request {
 	t.Helper()
 	return append(requesttest.Samples(t), kv.LeaseCheckpointRequest{ID: 1, Time: 2}, kv.TimedRequest{
 		Time: 1, Leases: []kv.LeaseGrantRequest{{ID: 2, TTL: 3}, {ID: 4, TTL: 5}}, Request: kv.PutRequest{Key: "a", Lease: 2},
+	}, kv.TxnRequest{
+		Compare: []kv.Compare{{Key: "a", End: "z", Except: "b"}},
+		Success: []kv.Request{kv.RangeRequest{Key: "a", Except: "c"}, kv.DeleteRangeRequest{Key: "a", Except: "d"}},
 	})
 }
 
@@ -51,7 +54,7 @@ func TestEveryTypeOfRequestHasASample(t *testing.T) {
 
 func TestUnsetFieldsAreFound(t *testing.T) {
 	got := requesttest.UnsetFields(
-		kv.TxnRequest{Compare: []kv.Compare{{Key: "a", Target: 1}, {Operator: 1, Number: 1, Value: "v"}}},
+		kv.TxnRequest{Compare: []kv.Compare{{Key: "a", Target: 1}, {Operator: 1, Number: 1, Value: "v", Except: "e"}}},
 		kv.TxnRequest{Success: []kv.Request{nil}},
 	)
 	if want := []string{"TxnRequest.Compare.End", "TxnRequest.Failure"}; !slices.Equal(got, want) {

@@ -69,6 +69,9 @@ type RangeRequest struct {
 	// Serializable lets a member serve the read from its local state, which may be stale, without contacting a
 	// quorum.
 	Serializable bool
+	// Except leaves out the keys with this prefix, unless it's empty. etcd has no such option, and only the npm
+	// package sets it, to hide its locks.
+	Except string
 }
 
 // Get returns a request that reads one key.
@@ -118,6 +121,8 @@ type DeleteRangeRequest struct {
 	Span
 	// PrevKV requests the deleted pairs.
 	PrevKV bool
+	// Except is as in RangeRequest.
+	Except string
 }
 
 // CompactRequest discards the history before a revision, freeing values that had been overwritten or deleted by then.
@@ -251,6 +256,8 @@ type Compare struct {
 	Number int64
 	// Value is the operand if Target is TargetValue.
 	Value string
+	// Except is as in RangeRequest.
+	Except string
 }
 
 // Span returns the keys that the comparison tests.

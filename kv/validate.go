@@ -259,15 +259,15 @@ func MaxEncodedSize(r Request) int {
 	const rest = 128
 	switch r := r.(type) {
 	case RangeRequest:
-		return rest + len(r.Key) + len(r.End)
+		return rest + len(r.Key) + len(r.End) + len(r.Except)
 	case PutRequest:
 		return rest + len(r.Key) + len(r.Value)
 	case DeleteRangeRequest:
-		return rest + len(r.Key) + len(r.End)
+		return rest + len(r.Key) + len(r.End) + len(r.Except)
 	case TxnRequest:
 		size := rest
 		for _, c := range r.Compare {
-			size += rest + len(c.Key) + len(c.End) + len(c.Value)
+			size += rest + len(c.Key) + len(c.End) + len(c.Value) + len(c.Except)
 		}
 		for _, ops := range [...][]Request{r.Success, r.Failure} {
 			for _, op := range ops {

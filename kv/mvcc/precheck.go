@@ -84,6 +84,9 @@ func (c *precheck) readInTxn(r kv.Revision) error {
 func (s *Store) compareFails(c kv.Compare) bool {
 	found := false
 	for v := range s.liveVersions(c.Span(), s.revision) {
+		if v.isExcepted(c.Except) {
+			continue
+		}
 		found = true
 		if !c.Holds(v.keyValue()) {
 			return true

@@ -83,16 +83,16 @@ func (s *Store) read(r kv.RangeRequest, currentRev kv.Revision) kv.RangeResponse
 	}
 	response := kv.RangeResponse{Revision: currentRev}
 	if r.CountOnly {
-		response.Count = s.index.count(r.Span, at)
+		response.Count = s.count(&r, at)
 		return response
 	}
 
 	// limit is 0 to fetch all keys, and otherwise one more than requested, to detect whether there are more.
 	limit := fetchLimit(r)
-	found := s.fetch(make([]*version, 0, 1), r.Span, at, r.Order, limit) // a single key stays on the stack
+	found := s.fetch(make([]*version, 0, 1), &r, at, limit) // a single key stays on the stack
 	response.Count = int64(len(found))
 	if limit > 0 && response.Count == limit { // the fetch stopped early, but Count covers the whole span
-		response.Count = s.index.count(r.Span, at)
+		response.Count = s.count(&r, at)
 	}
 
 	found = filterAndSort(found, r)
@@ -104,24 +104,45 @@ func (s *Store) read(r kv.RangeRequest, currentRev kv.Revision) kv.RangeResponse
 	return response
 }
 
-// fetch fills the empty slice found with the first maxKeys keys in span that are live at rev, or all of them if maxKeys
-// is 0. If order is kv.SortDescend, it starts at the last key.
-func (s *Store) fetch(found []*version, span kv.Span, rev kv.Revision, order kv.SortOrder, maxKeys int64) []*version {
+// count returns the number of r's keys that are live at rev.
+func (s *Store) count(r *kv.RangeRequest, rev kv.Revision) int64 {
+	n := s.index.count(r.Span, rev)
+	if r.Except != "" {
+		for v := range s.liveVersions(kv.Prefix(r.Except), rev) {
+			if r.Contains(v.key) {
+				n--
+			}
+		}
+	}
+	return n
+}
+
+// fetch fills the empty slice found with the first maxKeys of r's keys that are live at rev, or all of them if maxKeys
+// is 0. If the order is kv.SortDescend, it starts at the last key.
+func (s *Store) fetch(found []*version, r *kv.RangeRequest, rev kv.Revision, maxKeys int64) []*version {
 	// An empty End means a single key.
-	if span.End == "" {
-		if v := s.index.get(span.Key).liveAt(rev); v != nil {
+	if r.End == "" {
+		if v := s.index.get(r.Key).liveAt(rev); v != nil && !v.isExcepted(r.Except) {
 			found = append(found, v)
 		}
 		return found
 	}
 
-	for v := range s.index.live(span, rev, order) {
+	for v := range s.index.live(r.Span, rev, r.Order) {
+		if v.isExcepted(r.Except) {
+			continue
+		}
 		found = append(found, v)
 		if int64(len(found)) == maxKeys {
 			break
 		}
 	}
 	return found
+}
+
+// isExcepted reports whether a request leaves v out, given its field Except.
+func (v *version) isExcepted(prefix string) bool {
+	return prefix != "" && strings.HasPrefix(v.key, prefix)
 }
 
 // fetchLimit returns how many keys to fetch for r: r.Limit+1, to detect whether there are more, or 0 (all) if r has no

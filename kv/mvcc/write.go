@@ -87,6 +87,7 @@ func (w *writer) deleteRange(r kv.DeleteRangeRequest) kv.DeleteRangeResponse {
 
 	// Collect the keys first, because the index must not change during a scan.
 	deleted := slices.Collect(w.store.liveVersions(r.Span, latest))
+	deleted = slices.DeleteFunc(deleted, func(v *version) bool { return v.isExcepted(r.Except) })
 	for _, v := range deleted {
 		w.remove(w.store.index.find(v.key))
 	}

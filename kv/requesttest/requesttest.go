@@ -8,6 +8,7 @@ import (
 	"maps"
 	"reflect"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/castaway-kv/castaway/kv"
@@ -53,7 +54,9 @@ func Samples(t testing.TB) []kv.Request {
 		kv.CommandRequest{Command: "c", Query: true},
 	}
 
-	if unset := UnsetFields(samples...); len(unset) > 0 {
+	// Except has only the binary form, because etcd's clients don't send it.
+	isBinaryOnly := func(name string) bool { return strings.HasSuffix(name, ".Except") }
+	if unset := slices.DeleteFunc(UnsetFields(samples...), isBinaryOnly); len(unset) > 0 {
 		t.Fatalf("no sample in kv/requesttest sets %v: see kv/README.md", unset)
 	}
 	return samples

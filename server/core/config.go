@@ -25,6 +25,8 @@ type Config struct {
 	// KeepDeadlines gives the leases that this node grants a deadline on the wall clock. A node respects the deadlines
 	// of other leases either way.
 	KeepDeadlines bool
+	// AbandonedLeases, if not nil, returns the leases of the recovered state that end at the start.
+	AbandonedLeases func(*machine.Machine) []kv.LeaseID
 	// EtcdSchedule keeps all the history that etcd would keep with the same Compaction, unless space is short. etcd
 	// compacts only at intervals, and its clients rely on the history in between. It also makes KeepAll the
 	// default, and exceeding the quota raises etcd's alarm NOSPACE.

@@ -50,6 +50,15 @@ func (c *Core) startLeases(gracePeriod time.Duration) {
 	c.machine.Leases().Resume(c.clock.lease, c.clock.wallTime())
 }
 
+func (c *Core) expireAbandoned() {
+	if c.config.AbandonedLeases == nil {
+		return
+	}
+	for _, id := range c.config.AbandonedLeases(c.machine) {
+		c.machine.Leases().Reschedule(id, c.clock.lease)
+	}
+}
+
 // movesDeadline reports whether a request renews a lease that has a deadline. Such a renewal has to be logged.
 func (c *Core) movesDeadline(request kv.Request) bool {
 	renewal, isRenewal := request.(kv.LeaseKeepAliveRequest)

@@ -64,6 +64,7 @@ func (c *Core) open(t *task) error {
 		return err
 	}
 	c.startLeases(raft.DefaultConfig(MemberID).MinElectionTimeout)
+	c.expireAbandoned()
 	if err := t.awaitApplied(c.revokeOverdue()); err != nil {
 		return err
 	}

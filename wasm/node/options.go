@@ -29,6 +29,10 @@ func decodeOptions(encoded []byte) core.Config {
 	c.Int(&config.Compaction.Revisions)
 	c.Flag(&config.Compaction.KeepAll)
 	c.Flag(&config.Compaction.Recent)
+	freesLocks := false
+	if c.Flag(&freesLocks); freesLocks {
+		config.AbandonedLeases = lockLeases
+	}
 	if err := c.End(); err != nil {
 		panic("node: the module is from another release than its JavaScript: " + err.Error())
 	}

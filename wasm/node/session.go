@@ -16,9 +16,6 @@ import (
 // Calls that have no reply when it stops get none.
 const lifecycleID = 0
 
-// lockPrefix begins the keys of wasm/npm/src/recipes/lock.ts.
-const lockPrefix = "castaway/lock/"
-
 // host is what a session needs from JavaScript. The bytes are only valid during a call.
 type host interface {
 	// reply takes an encoded nodewire.Reply.
@@ -35,9 +32,9 @@ type session struct {
 
 	lanes       [len(allLanes)]*lane
 	runningLane *lane
-	// watches holds the number of unacknowledged responses of each watch, by the ID of its call, which is also that of
-	// its stream. Each watch has a stream of its own, so that a slow reader delays no other.
-	watches map[uint32]int
+	// watches is indexed by the ID of each watch's call, which is also that of its stream. Each watch has a stream of
+	// its own, so that a slow reader delays no other.
+	watches map[uint32]*activeWatch
 	// wakeDelay is the time from the last input until the host should call wake.
 	wakeDelay time.Duration
 	// hasOpened and hasStopped say which lifecycle replies have been sent.
@@ -47,7 +44,7 @@ type session struct {
 
 // newSession begins to open a store.
 func newSession(h host, config core.Config) *session {
-	s := &session{host: h, config: config, watches: map[uint32]int{}}
+	s := &session{host: h, config: config, watches: map[uint32]*activeWatch{}}
 	for _, id := range allLanes {
 		s.lanes[id] = newLane()
 	}
@@ -69,7 +66,7 @@ func (s *session) receive(id uint32, message []byte) {
 
 	switch c.Kind {
 	case nodewire.Request:
-		s.core.Submit(uint64(id), auth.Caller{}, c.Request)
+		s.core.Submit(uint64(id), auth.Caller{}, skipLocks(c.Request))
 	case nodewire.Watch:
 		s.startWatch(id, c.Watch)
 	case nodewire.Cancel:
@@ -148,9 +145,9 @@ func (s *session) importSnapshot(id uint32, snapshot string, mode core.ImportMod
 		return
 	}
 
-	if mode != core.CopyExactly {
-		// The holders lose their locks anyway, and keys that nobody releases would block the next ones.
-		_, _ = state.Apply(0, kv.DeleteRangeRequest{Span: kv.Prefix(lockPrefix)}) // it can't fail
+	// No holder of the snapshot's locks would ever release them.
+	for _, id := range lockLeases(state) {
+		_, _ = state.Apply(0, kv.LeaseRevokeRequest{ID: id}) // it exists
 	}
 	s.core.Import(uint64(id), state, mode)
 }

@@ -23,7 +23,7 @@ func newTestHost(t *testing.T) *testHost {
 	// These are the options of a store in memory that keeps all history.
 	c := codec.NewEncoder(nil)
 	c.Text(new(""))
-	for _, field := range []int{0, 0, 1 << 20, 0, 1, 0} {
+	for _, field := range []int{0, 0, 1 << 20, 0, 1, 0, 0} {
 		c.Int(&field)
 	}
 

@@ -8,9 +8,15 @@ import (
 	"github.com/castaway-kv/castaway/wasm/internal/npm/nodewire"
 )
 
+// activeWatch is a watch that hasn't ended.
+type activeWatch struct {
+	unacknowledged int
+	skipsLocks     bool
+}
+
 // startWatch creates a watcher, which gets the events of all later calls.
 func (s *session) startWatch(id uint32, request watch.CreateRequest) {
-	s.watches[id] = 0
+	s.watches[id] = &activeWatch{skipsLocks: skippedPrefix(request.Span) != ""}
 	stream := s.core.Watches().OpenAs(watch.StreamID(id), 0)
 	stream.Create(request)
 	stream.Grant(nodewire.WatchWindow)
@@ -18,14 +24,18 @@ func (s *session) startWatch(id uint32, request watch.CreateRequest) {
 
 // forward sends a response of a watch, unless that has ended.
 func (s *session) forward(id uint32, r watch.Response) {
-	switch _, isActive := s.watches[id]; {
-	case !isActive:
+	switch w := s.watches[id]; {
+	case w == nil:
 	case r.CompactRevision != 0:
 		s.endWatch(id, kv.ErrCompacted)
 	case r.Canceled:
 		s.endWatch(id, errors.New(r.Reason))
 	default:
-		s.watches[id]++
+		if w.skipsLocks && len(r.Events) > 0 {
+			// If no event is left, the response reports progress up to its revision.
+			r.Revision, r.Events = r.Events[len(r.Events)-1].KV.ModRevision, withoutLocks(r.Events)
+		}
+		w.unacknowledged++
 		s.send(id, nodewire.Reply{Watch: new(r)})
 	}
 }
@@ -33,8 +43,8 @@ func (s *session) forward(id uint32, r watch.Response) {
 // acknowledge makes room for another response of a watch. A client that has resumed the watch also acknowledges the
 // responses of the previous node, which must not widen the window.
 func (s *session) acknowledge(id uint32) {
-	if s.watches[id] > 0 {
-		s.watches[id]--
+	if w := s.watches[id]; w != nil && w.unacknowledged > 0 {
+		w.unacknowledged--
 		s.stream(id).Grant(1)
 	}
 }

@@ -7,6 +7,8 @@ export interface Connection {
   send(id: number, call: Uint8Array): void;
   /** Ends the connection, and rejects if the node's files could not be closed. No reply follows. */
   close(): Promise<void>;
+  /** Passes on a call that needs no reply and is harmless to repeat, if others still have the store open. */
+  sendAfterClose?(call: Uint8Array): void;
 }
 
 /** Receives what happens on a Connection. */

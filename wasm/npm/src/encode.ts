@@ -405,7 +405,7 @@ export const encode = {
 /** Encodes what wasm/node/options.go decodes. */
 export function encodeOptions(o: NodeOptions): Uint8Array {
   const dir = utf8.encode(o.dir);
-  const fields = [o.noSync, o.allowUnlocked, o.quota, o.history, o.keepAll, o.recent];
+  const fields = [o.noSync, o.allowUnlocked, o.quota, o.history, o.keepAll, o.recent, o.freesLocks];
   writer.begin().data(dir);
   for (const field of fields) writer.integer(Number(field));
   return writer.finish();

@@ -12,6 +12,8 @@ export interface NodeOptions {
   history: number;
   keepAll: boolean;
   recent: boolean;
+  /** Releases all locks at the start. Set it only if none of their holders can still exist. */
+  freesLocks: boolean;
 }
 
 /** A store of this size needs several times as much memory during a snapshot, and WebAssembly has 4 GiB. */
@@ -37,6 +39,7 @@ export function nodeOptions(dir: string, options: OpenOptions): NodeOptions {
     history: revisions,
     keepAll: history === Infinity,
     recent: history === 0,
+    freesLocks: false,
   };
 }
 

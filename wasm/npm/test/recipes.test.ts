@@ -375,7 +375,7 @@ describe("lock", () => {
   test("a waiter whose lease ends joins again, and one that is aborted leaves", async () => {
     const [db, other] = await twoTabs();
     const queued = async (count: number) => {
-      for await (const queue of db.live({ prefix: "castaway/" })) if (queue.length === count) return queue;
+      for await (const queue of db.live({ prefix: "castaway/lock/" })) if (queue.length === count) return queue;
       return [];
     };
     const abort = new AbortController();
@@ -390,7 +390,7 @@ describe("lock", () => {
       await queued(2);
       abort.abort("enough");
       await expect(waiting).rejects.toBe("enough");
-      expect((await db.list()).count).toBe(1);
+      expect((await db.list({ prefix: "castaway/lock/" })).count).toBe(1);
     });
   });
 

@@ -16,6 +16,8 @@ export interface Host {
   run<T>(use: (db: Store, bytes: number[]) => Promise<T>, bytes?: number[]): Promise<T>;
 }
 
+type Contents = Awaited<ReturnType<typeof readContents>>;
+
 function readSample(release: string, name: string) {
   const root = path.join(repository, "testdata/stored", release, "stores", name);
   return {
@@ -26,17 +28,13 @@ function readSample(release: string, name: string) {
 }
 
 /** Returns everything that the package can read from a store, in the form of contents.json. */
-async function readContents(db: Store) {
+async function readContents(db: Store, [numChanges]: number[]) {
   const base64 = (bytes: Uint8Array) => btoa(String.fromCharCode(...bytes));
   const { revision, compactedRevision: compacted } = await db.status();
   const { kvs } = await db.bytes.list();
   const events: typeof kvs = [];
-  // A repair skips to a revision without events, so a watch would wait.
-  const watch = compacted === revision ? [] : db.bytes.watch({ prefix: "" }, { from: compacted });
-  for await (const event of watch) {
-    events.push(event);
-    if (event.endsRevision && event.modRevision === revision) break;
-  }
+  const watch = numChanges ? db.bytes.watch({ prefix: "" }, { from: compacted }) : [];
+  for await (const event of watch) if (events.push(event) === numChanges) break;
   const [keys, changes] = [kvs, events].map((list) =>
     list.map(({ key, value, createRevision, modRevision, version, lease = "0" }) => {
       return { key: base64(key), value: base64(value), createRevision, modRevision, version, lease };
@@ -48,6 +46,19 @@ async function readContents(db: Store) {
     leases.push({ id: lease.id, ttl: (await lease.timeToLive())?.grantedTtl });
   leases.sort((a, b) => Number(BigInt(a.id) - BigInt(b.id))); // the store lists them by deadline
   return { revision, compacted, keys, changes, leases };
+}
+
+/** Returns what `readContents` must find in a sample. Opening it frees its locks, each in a revision of its own. */
+function expectedContents({ revision, compacted, keys = [], changes, leases }: Contents) {
+  const isData = ({ key }: { key: string }) => !atob(key).startsWith("castaway/lock/");
+  const lockLeases = keys.filter((pair) => !isData(pair)).map(({ lease }) => lease);
+  return {
+    revision: revision + lockLeases.length,
+    compacted,
+    keys: keys.filter(isData),
+    changes: (changes ?? []).filter(isData),
+    leases: leases.filter(({ id }) => !lockLeases.includes(id)).map(({ id, ttl }) => ({ id, ttl })),
+  };
 }
 
 /** Overwrites a large value until the default would have compacted, and returns how many revisions stay readable. */
@@ -101,15 +112,14 @@ export function testStoredData(host: Host): void {
         await host.write(kind === "directory" ? directory : {});
         if (kind === "export") await host.run(importSnapshot, exported);
 
-        const { revision, compacted, keys } = contents;
-        const changes = contents.changes ?? [];
-        const leases = contents.leases.map(({ id, ttl }: Record<string, unknown>) => ({ id, ttl }));
-        expect(await host.run(readContents)).toEqual({ revision, compacted, keys, changes, leases });
+        const expected = expectedContents(contents);
+        const { revision, compacted, keys, changes, leases } = expected;
+        expect(await host.run(readContents, [changes.length])).toEqual(expected);
 
         await host.run((db) => db.put("zebra", "new"));
         const added = { key: btoa("zebra"), value: btoa("new"), version: 1, lease: "0" };
         Object.assign(added, { createRevision: revision + 1, modRevision: revision + 1 });
-        expect(await host.run(readContents)).toEqual({
+        expect(await host.run(readContents, [changes.length + 1])).toEqual({
           revision: revision + 1,
           compacted,
           keys: [...keys, added],
@@ -165,7 +175,7 @@ export function testStoredData(host: Host): void {
       expectUnknownVersion(error);
 
       await host.run(importSnapshot, exported);
-      expect((await host.run(readContents)).keys).toEqual(contents.keys);
+      expect((await host.run(readContents, [0])).keys).toEqual(contents.keys);
     },
   );
 }

@@ -78,10 +78,11 @@ class SharedNode {
 
   /** Starts and registers the node, and returns its first connection. */
   async start(options: NodeOptions, listener: NodeListener, start: StartNode): Promise<Connection> {
-    this.#node = await start(options, {
-      reply: (id, reply) => this.#router.reply(id, reply),
-      fail: (error) => this.#fail(error),
-    });
+    // Nobody else can have the directory open, so nobody holds its locks.
+    this.#node = await start(
+      { ...options, freesLocks: true },
+      { reply: (id, reply) => this.#router.reply(id, reply), fail: (error) => this.#fail(error) },
+    );
     if (this.#failure) throw this.#failure;
 
     this.#router = new Router(this.#node);
@@ -95,6 +96,7 @@ class SharedNode {
     this.#listeners.add(listener);
     return {
       send: (id, call) => this.#router.send(caller, id, call),
+      sendAfterClose: (call) => this.#router.send(caller, 1, call), // a node that has stopped ignores it
       close: () => {
         caller.reply = () => {};
         this.#router.cancelWatches(caller);
