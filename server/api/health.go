@@ -47,7 +47,7 @@ type healthResponse struct {
 }
 
 // diskFull is reported like the alarm NOSPACE, which only the quota raises.
-const diskFull = "NOSPACE: the disk of the data directory is full"
+const diskFull = "NOSPACE: the disk of the data directory is full, or the server is out of file descriptors"
 
 // unhealthyReason returns why the server is unhealthy, or "" if it is healthy.
 func unhealthyReason(ctx context.Context, b backend.Backend, excluded []string, serializable bool) string {

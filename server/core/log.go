@@ -83,9 +83,18 @@ func (l *load) add(other load, sign int64) {
 	l.growth += sign * other.growth
 }
 
-// checkedTicket is the ticket of all entries, which must not be 0 because that would ignore the caller. It tells a
-// salvage that changes to users and roles were checked before they were logged. With the ticket 1, they weren't.
+// checkedTicket tells a salvage that an entry's alarms and permissions were checked before it was logged. With the
+// ticket 1, they weren't, and 0 would ignore the caller.
 const checkedTicket = 2
+
+// ticketOf returns the ticket of a request's entry. For a change to users and roles, it adds their revision, from which
+// a salvage can tell whether it has seen all earlier changes.
+func ticketOf(request kv.Request, state *machine.Machine) uint64 {
+	if _, isChange := request.(kv.AuthRequest); isChange {
+		return checkedTicket + uint64(new(state.Auth()).Revision())
+	}
+	return checkedTicket
+}
 
 // appendToLog gives x an entry, without any checks.
 func (c *Core) appendToLog(x *call) {
@@ -97,7 +106,7 @@ func (c *Core) appendToLog(x *call) {
 		c.out.Compacting = true
 	}
 
-	in := replica.Request{Ticket: checkedTicket, Caller: x.caller, Request: c.requestToLog(x)}
+	in := replica.Request{Ticket: ticketOf(x.request, c.machine), Caller: x.caller, Request: c.requestToLog(x)}
 	l.buffer = replica.AppendEntry(l.buffer[:0], in)
 	x.data, x.since = string(l.buffer), c.clock.now
 	if len(l.buffer) > 2*kv.MaxRequestBytes {

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/kv/auth"
 	"github.com/castaway-kv/castaway/kv/machine"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/replica"
@@ -15,11 +16,12 @@ import (
 //
 // The log holds requests and not their results, and a request may have failed. So a write only counts if it must have
 // succeeded whatever the gap contained: it has no comparison, reads no past revision, copies nothing from its key, and
-// uses no lease that might have ended. Writes that alarms or permissions would have denied aren't logged at all.
+// uses no lease that might have ended or gained other keys. Writes that alarms or permissions would have denied for
+// another reason aren't logged at all.
 type salvage struct {
 	state *machine.Machine
-	// certainLeases are the ordinary leases that were granted since the last gap. An implicit one is only certain for
-	// its own write, because it may have ended with a write that was skipped.
+	// certainLeases are the ordinary leases that were granted since the last gap, and that no skipped request has
+	// named. An implicit one is only certain for its own write, because it may have ended with one that was skipped.
 	certainLeases map[kv.LeaseID]bool
 	// skippedKeys has the keys whose last write was skipped, and skippedAuth the changes of users and roles that were.
 	skippedKeys map[kv.Span]bool
@@ -29,14 +31,23 @@ type salvage struct {
 // applySnapshot applies the changes from a damaged snapshot, all of which were committed.
 func (s *salvage) applySnapshot(changes []kv.Request) {
 	s.noteGap()
+
+	// The changes of a transaction arrive one at a time, so an implicit lease mustn't end between two of them.
+	leases := s.state.Leases()
+	original := leases.Clone()
+	for id := range original.All() {
+		leases.SetTerms(id, original.Terms(id).RenewedAt, false)
+	}
+
 	for _, change := range changes {
 		_, err := s.state.Apply(0, change)
 		s.noteOutcome(change, err == nil)
 	}
 
-	leases := s.state.Leases()
-	for id := range leases.Clone().All() { // a map must not change during its own iteration
-		s.certainLeases[id] = !leases.Terms(id).IsImplicit
+	for id := range original.All() {
+		terms := original.Terms(id)
+		s.certainLeases[id] = !terms.IsImplicit
+		leases.SetTerms(id, terms.RenewedAt, terms.IsImplicit)
 		leases.EndIfUnused(id)
 	}
 }
@@ -83,7 +94,7 @@ func (s *salvage) applyRequest(in replica.Request) {
 		case kv.RangeRequest:
 			return op.Revision != 0
 		case kv.AuthRequest:
-			return givesAccess(op) && (in.Ticket != checkedTicket || s.namesPredecessor(op))
+			return s.givesDoubtfulAccess(op, in.Ticket)
 		case kv.PutRequest:
 			isItsGrant := func(grant kv.LeaseGrantRequest) bool { return grant.ID == op.Lease }
 			isCertain := op.Lease == 0 || s.certainLeases[op.Lease] || slices.ContainsFunc(timed.Leases, isItsGrant)
@@ -92,26 +103,32 @@ func (s *salvage) applyRequest(in replica.Request) {
 		return false
 	})
 
+	caller, isChecked := in.Caller, in.Ticket >= checkedTicket
+	if isChecked && caller.Credential == auth.JWT { // it was valid, but seems to be from the future after a lost change
+		caller.Credential = auth.Certificate
+	}
+	mayBeDenied := !isChecked && new(s.state.Auth()).Enabled() && caller.User != auth.Root &&
+		caller.Credential != auth.Internal
+
 	isApplied := false
-	if !dependsOnLost {
-		_, err := replica.Execute(s.state, 0, in.Caller, in.Request, nil)
+	if !dependsOnLost && !mayBeDenied {
+		_, err := replica.Execute(s.state, 0, caller, in.Request, nil)
 		isApplied = err == nil
 	}
 	s.noteOutcome(request, isApplied)
 }
 
-func givesAccess(change kv.AuthRequest) bool {
-	actions := []kv.AuthAction{kv.UserAdd, kv.UserChangePassword, kv.UserGrantRole, kv.RoleGrantPermission}
-	return slices.Contains(actions, change.Action)
-}
-
-// namesPredecessor reports whether change is meant for a user or a role whose creation was skipped. The name may still
-// belong to an earlier one, whose deletion is lost.
-func (s *salvage) namesPredecessor(change kv.AuthRequest) bool {
-	return change.Action != kv.UserAdd && slices.ContainsFunc(s.skippedAuth, func(skipped kv.AuthRequest) bool {
-		return (skipped.Action == kv.UserAdd && skipped.User == change.User) ||
-			(skipped.Action == kv.RoleAdd && skipped.Role == change.Role)
-	})
+// givesDoubtfulAccess reports whether a change may have been refused, or may benefit somebody else than it was meant
+// for. Once any earlier change is missing, a name can still belong to a user or a role that has been deleted.
+func (s *salvage) givesDoubtfulAccess(change kv.AuthRequest, ticket uint64) bool {
+	switch change.Action {
+	case kv.UserAdd:
+		return ticket < checkedTicket
+	case kv.UserChangePassword, kv.UserGrantRole, kv.RoleGrantPermission:
+		return ticket != ticketOf(change, s.state)
+	default:
+		return false
+	}
 }
 
 // noteOutcome keeps track of what a request has done, or would have done.
@@ -120,10 +137,15 @@ func (s *salvage) noteOutcome(request kv.Request, isApplied bool) {
 		switch op := op.(type) {
 		case kv.PutRequest:
 			s.noteKeys(kv.Span{Key: op.Key}, isApplied)
+			if !isApplied {
+				delete(s.certainLeases, op.Lease)
+			}
 		case kv.DeleteRangeRequest:
 			s.noteKeys(op.Span, isApplied)
 		case kv.LeaseGrantRequest:
 			s.certainLeases[op.ID] = isApplied
+		case kv.LeaseRevokeRequest:
+			delete(s.certainLeases, op.ID)
 		case kv.AuthRequest:
 			if !isApplied {
 				s.skippedAuth = append(s.skippedAuth, op)

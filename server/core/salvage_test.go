@@ -12,6 +12,7 @@ import (
 	"github.com/castaway-kv/castaway/internal/testutil/depth"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/auth"
+	"github.com/castaway-kv/castaway/kv/lease"
 	"github.com/castaway-kv/castaway/kv/machine"
 	"github.com/castaway-kv/castaway/replica"
 	"github.com/castaway-kv/castaway/server/internal/files"
@@ -34,6 +35,19 @@ func planRepair(t *testing.T, h *host, disk *simdisk.Disk) *RepairPlan {
 		t.Fatal(err)
 	}
 	return plan
+}
+
+// planWithout closes the store, damages the log's records with the given numbers, and plans a repair.
+func planWithout(t *testing.T, h *host, records ...uint64) *RepairPlan {
+	t.Helper()
+	disk := h.closeStore()()
+	path := listFiles(disk, "/data/log")[0]
+	data, _ := disk.ReadFile(path, nil)
+	for _, number := range records {
+		upToRecord := slices.Concat(bytes.SplitAfter(data, []byte("cast"))[:number]...)
+		overwrite(disk, path, len(upToRecord), []byte("damage"))
+	}
+	return planRepair(t, h, disk)
 }
 
 // The keys arrive all at once, so that the commits are as large as they can be. Every other one has a ttl.
@@ -145,13 +159,7 @@ func TestSalvageSkipsWhatDependsOnTheGap(t *testing.T) {
 			h.call(func(id uint64) { h.Submit(id, FullAccess, kv.Delete("gone")) }, func(kv.Response, error) {})
 			h.settle()
 
-			disk := h.closeStore()()
-			path := listFiles(disk, "/data/log")[0]
-			data, _ := disk.ReadFile(path, nil)
-			upToLostRecord := slices.Concat(bytes.SplitAfter(data, []byte("cast"))[:recordsBefore+1]...)
-			overwrite(disk, path, len(upToLostRecord), []byte("damage"))
-
-			plan := planRepair(t, h, disk)
+			plan := planWithout(t, h, recordsBefore+1)
 			if got := fmt.Sprint(plan.SkippedKeys, plan.SkippedAuth); got != c.skipped {
 				t.Errorf("the skipped writes are %s, want %s", got, c.skipped)
 			}
@@ -165,25 +173,95 @@ func TestSalvageSkipsWhatDependsOnTheGap(t *testing.T) {
 	}
 }
 
-func TestSalvageGivesNoDoubtfulAccess(t *testing.T) {
-	add := func(hash string) kv.Request { return kv.AuthRequest{Action: kv.UserAdd, User: "ann", Hash: hash} }
-	grant := kv.AuthRequest{Action: kv.UserGrantRole, User: "ann", Role: auth.Root}
-	apply := func(ticket uint64, requests ...kv.Request) *auth.User {
-		s := salvage{state: machine.New(offlineConfig())}
-		for _, request := range requests {
-			s.applyRequest(replica.Request{Ticket: ticket, Caller: FullAccess, Request: request})
-		}
-		return new(s.state.Auth()).User("ann")
+// The store has the user ann, who may write the keys that begin with "a". All callers have JWTs.
+func TestSalvageWithUsers(t *testing.T) {
+	type step struct {
+		user    string
+		request kv.Request
+		// isLost damages its record. isRacing starts the next step before this one is applied.
+		isLost, isRacing bool
 	}
+	root := func(request kv.Request) step { return step{user: auth.Root, request: request} }
+	lost := func(request kv.Request) step { return step{user: auth.Root, request: request, isLost: true} }
+	add := func(user string) kv.Request { return kv.AuthRequest{Action: kv.UserAdd, User: user} }
+	grant := func(user, role string) kv.Request {
+		return kv.AuthRequest{Action: kv.UserGrantRole, User: user, Role: role}
+	}
+	deleteAnn := kv.AuthRequest{Action: kv.UserDelete, User: "ann"}
+	put, leasedPut := kv.PutRequest{Key: "a"}, kv.PutRequest{Key: "a", Lease: 7}
+	grantLease := root(kv.LeaseGrantRequest{ID: 7, TTL: 100})
+	leaseSecret := kv.TxnRequest{Compare: []kv.Compare{{Key: "s"}}, Success: []kv.Request{kv.PutRequest{Key: "s", Lease: 7}}}
 
-	if ann := apply(checkedTicket, add("only"), grant); len(ann.Roles) != 1 {
-		t.Errorf("a new user is %+v", ann)
+	for name, c := range map[string]struct {
+		steps []step
+		want  string
+	}{
+		"a lost put":    {[]step{lost(put), root(grant("ann", auth.Root))}, "0 keys, ann has [r root]"},
+		"a lost change": {[]step{lost(add("bob")), root(put), root(deleteAnn)}, "1 keys, no ann"},
+		"a successor": {
+			[]step{lost(deleteAnn), lost(add("ann")), root(grant("ann", auth.Root))}, "0 keys, ann has [r]",
+		},
+		"a skipped revocation": {
+			[]step{lost(add("bob")), grantLease, {user: "bob", request: kv.LeaseRevokeRequest{ID: 7}}, root(leasedPut)},
+			"0 keys, ann has [r]",
+		},
+		"a lease with a forbidden key": {
+			[]step{lost(put), grantLease, {auth.Root, leaseSecret, false, true}, {user: "ann", request: leasedPut}},
+			"0 keys, ann has [r]",
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			h := open(t, Config{EtcdSchedule: true})
+			for _, request := range []kv.Request{
+				add(auth.Root), grant(auth.Root, auth.Root), add("ann"), kv.AuthRequest{Action: kv.RoleAdd, Role: "r"},
+				kv.AuthRequest{
+					Action: kv.RoleGrantPermission, Role: "r",
+					Permission: kv.Permission{Access: kv.WriteAccess, Span: kv.Prefix("a")},
+				},
+				grant("ann", "r"), kv.AuthRequest{Action: kv.AuthEnable},
+			} {
+				h.do(request)
+			}
+
+			var lostRecords []uint64
+			for _, s := range c.steps {
+				caller := auth.Caller{Credential: auth.JWT, User: s.user, Revision: new(h.machine.Auth()).Revision()}
+				h.call(func(id uint64) { h.Submit(id, caller, s.request) }, func(kv.Response, error) {})
+				if !s.isRacing {
+					h.settle()
+				}
+				if s.isLost {
+					lostRecords = append(lostRecords, h.log.synced.Record)
+				}
+			}
+
+			state, access := planWithout(t, h, lostRecords...).salvaged, "no ann"
+			if ann := new(state.Auth()).User("ann"); ann != nil {
+				access = fmt.Sprint("ann has ", ann.Roles)
+			}
+			if got := fmt.Sprint(state.Store().Len(), " keys, ", access); got != c.want {
+				t.Errorf("the salvage has %s, want %s", got, c.want)
+			}
+
+			// The logs of earlier releases also have requests that were denied.
+			s := salvage{state: state, skippedKeys: map[kv.Span]bool{}}
+			s.applyRequest(replica.Request{Ticket: 1, Caller: FullAccess, Request: add("eve")})
+			s.applyRequest(replica.Request{Ticket: 1, Caller: auth.Caller{Credential: auth.Certificate, User: "ann"}, Request: put})
+			if len(s.skippedAuth) != 1 || len(s.skippedKeys) != 1 {
+				t.Errorf("of two unchecked requests, it skips %v and %v", s.skippedAuth, s.skippedKeys)
+			}
+		})
 	}
-	if ann := apply(checkedTicket, add("before a lost deletion"), add("successor"), grant); len(ann.Roles) > 0 {
-		t.Errorf("a deleted user is %+v", ann)
-	}
-	if ann := apply(1, add("might have been refused")); ann != nil {
-		t.Errorf("an unchecked user is %+v", ann)
+}
+
+func TestSalvageKeepsAKeyThatTookOverAnImplicitLease(t *testing.T) {
+	state := machine.New(offlineConfig())
+	_, _ = state.Leases().GrantWith(0, 7, lease.Terms{TTL: 100, RenewedAt: 1, IsImplicit: true})
+
+	s := salvage{state: state, certainLeases: map[kv.LeaseID]bool{}, skippedKeys: map[kv.Span]bool{}}
+	s.applySnapshot([]kv.Request{kv.PutRequest{Key: "a", Lease: 7}, kv.Delete("a"), kv.PutRequest{Key: "b", Lease: 7}})
+	if state.Store().Len() != 1 || !state.Leases().Terms(7).IsImplicit {
+		t.Errorf("it skips %v, and the lease is %+v", s.skippedKeys, state.Leases().Terms(7))
 	}
 }
 

@@ -11,8 +11,11 @@ import (
 	"github.com/castaway-kv/castaway/replica"
 )
 
-// A snapshot's file ends with a trailer for a salvage. It has an index, with which reading can resume after a damaged
-// block, and a spare copy of the leases and users, on which too many keys depend for damage to cost only what it hits.
+// A snapshot's file ends with a trailer for a salvage, which has two parts:
+//
+//   - The index is a list of numbers: those of blocks.Writer.Index, with which reading can resume after a damaged
+//     block, and then the store's revision, which the salvage has to exceed.
+//   - A spare copy of the leases and users, on which too many keys depend for damage to cost only what it hits.
 //
 // The snapshot's size and checksum don't cover the trailer, so a node never reads it, whatever its release. Its header
 // contains the name of the snapshot, so no value in the store can be mistaken for it.

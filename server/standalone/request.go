@@ -48,8 +48,9 @@ func (n *Node) explainLimit(err error) error {
 	case errors.Is(err, kv.ErrTTLTooLarge):
 		return fmt.Errorf("%w: the maximum is %d seconds", err, int64(kv.MaxTTL))
 	case errors.Is(err, kv.ErrNoSpace) && limits.Quota >= 0:
-		return fmt.Errorf("%w: free disk space, unless the store's %d bytes are close to Config.Limits.Quota, "+
-			"which is %d; then delete keys or raise the quota", err, n.Status().Size, limits.Quota)
+		return fmt.Errorf("%w: the store has %d bytes, and Config.Limits.Quota is %d; delete keys or raise the quota, "+
+			"or, if this write fits, check the disk's space and the limit on open files",
+			err, n.Status().Size, limits.Quota)
 	}
 	return err
 }

@@ -1,8 +1,9 @@
 package files
 
 // The ballast is disk space for deleting keys after the disk has filled up. A start releases it, and so does a failed
-// append. Linux reserves it for emptyBallast, which stays empty so that copies of the directory are small. Node can
-// only write it, and a file of zeros needs a name that can't be the user's. A browser's host has a reserve of its own.
+// append if little space is free. Linux reserves it for emptyBallast, which stays empty so that copies of the directory
+// are small. Node can only write it, and a file of zeros needs a name that can't be the user's. A browser's host has a
+// reserve of its own.
 const (
 	emptyBallast   = "ballast"
 	writtenBallast = ownPrefix + "ballast"

@@ -99,10 +99,12 @@ func (d *Dir) keepMarker() error {
 // Mark durably notes that the log must contain m.Record, which the caller has synced. The caller need not set m.Volume.
 // Because it's called regularly, it also restores the ballast after a full disk.
 func (d *Dir) Mark(m Marker) error {
-	if d.lacksBallast.Load() && d.Free() >= maxBallastBytes+minFreeBesideBallast {
-		d.growBallast(minFreeBesideBallast)
-	}
-	return d.mutateAllowingRefusal("writing "+MarkerFile, func() error { return d.advanceMarker(m) })
+	return d.mutateAllowingRefusal("writing "+MarkerFile, func() error {
+		if d.lacksBallast.Load() && d.Free() >= maxBallastBytes+minFreeBesideBallast {
+			d.growBallast(minFreeBesideBallast)
+		}
+		return d.advanceMarker(m)
+	})
 }
 
 // advanceMarker writes m if it adds to the current marker, whose numbers never decrease.

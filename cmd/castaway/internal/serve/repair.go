@@ -79,11 +79,11 @@ func (o *repairOptions) repair(dir string, stdin io.Reader, stdout io.Writer) (e
 	if _, err := io.WriteString(stdout, escape.Terminal(formatPlan(dir, r))); err != nil {
 		return err
 	}
+	if r.SavesNothing && o.rollBack {
+		return errors.New("a rollback would leave an empty store, so nothing was changed: use --salvage or a backup")
+	}
 	if err := o.confirm(r, stdin, stdout); err != nil {
 		return err
-	}
-	if r.SavesNothing && !o.salvage {
-		return errors.New("a rollback would leave an empty store, so nothing was changed: use --salvage or a backup")
 	}
 
 	r.UseSalvage, r.DropAuth = o.salvage, o.dropAuth
@@ -100,17 +100,20 @@ func (o *repairOptions) repair(dir string, stdin io.Reader, stdout io.Writer) (e
 // confirm returns an error unless the user agrees to the repair. If it has two outcomes, that settles o.salvage.
 func (o *repairOptions) confirm(r *server.RepairPlan, stdin io.Reader, stdout io.Writer) error {
 	mustChoose := r.Salvage != nil && !o.salvage && !o.rollBack
+	answers := []string{"yes"}
+	if mustChoose && r.SavesNothing {
+		answers = []string{"salvage"}
+	} else if mustChoose {
+		answers = []string{"salvage", "roll-back"}
+	}
+
 	switch {
 	case o.yes && mustChoose:
-		return errors.New("the two outcomes differ, so nothing was changed: add --salvage or --roll-back")
+		return fmt.Errorf("the two outcomes differ, so nothing was changed: add --%s", strings.Join(answers, " or --"))
 	case o.yes:
 		return nil
 	}
 
-	answers := []string{"yes"}
-	if mustChoose {
-		answers = []string{"salvage", "roll-back"}
-	}
 	if _, err := fmt.Fprintf(stdout, "To repair it, type \"%s\":\n", strings.Join(answers, `" or "`)); err != nil {
 		return err
 	}

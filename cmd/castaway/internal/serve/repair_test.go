@@ -73,7 +73,7 @@ func TestRepairAsksForAnOutcome(t *testing.T) {
 	}
 }
 
-func TestRollbackNeverEmptiesAStore(t *testing.T) {
+func TestOnlyASalvageRepairsALogWithoutItsStart(t *testing.T) {
 	dir := newDamagedStore(t)
 	paths, _ := filepath.Glob(filepath.Join(dir, "log/*/*"))
 	data, _ := os.ReadFile(paths[0])
@@ -84,6 +84,9 @@ func TestRollbackNeverEmptiesAStore(t *testing.T) {
 
 	if err := new(repairOptions{yes: true, rollBack: true}).repair(dir, nil, io.Discard); err == nil {
 		t.Error("a rollback has emptied the store")
+	}
+	if err := new(repairOptions).repair(dir, strings.NewReader("roll-back\n"), io.Discard); err == nil {
+		t.Error("an answer has emptied the store")
 	}
 	err := new(repairOptions{yes: true, salvage: true}).repair(dir, nil, io.Discard)
 	if report, _ := server.Verify(dir); report.Keys != 1 {

@@ -46,7 +46,7 @@ describe("a node", () => {
 
   test("keeps the alarm NOSPACE until a client disarms it, as etcd does", async () => {
     const etcd = connect((await closing(startNode())).options());
-    const alarm = { memberID: 1, alarm: "NOSPACE" } as const;
+    const alarm = { memberID: 1, alarm: "Nospace" } as const;
     await etcd.maintenance.alarm({ ...alarm, action: "Activate" });
     await expect(etcd.put("a").value("1")).rejects.toThrow("database space exceeded");
     await etcd.maintenance.alarm({ ...alarm, action: "Deactivate" });
