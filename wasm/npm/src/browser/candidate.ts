@@ -93,6 +93,10 @@ export class Candidate {
         this.terminate();
         resolve(error);
       };
+      // In the back/forward cache, the worker would keep the files from the next owner.
+      const stopIfCached = (event: PageTransitionEvent) => event.persisted && this.#onStopped(undefined);
+      addEventListener("pagehide", stopIfCached, { signal: this.#ended.signal });
+
       if (this.#pageNode) this.#closeInPage(() => this.#onStopped(undefined));
       else if (this.#isOwner) this.postMessage({ type: "close" });
       else this.#onStopped(undefined);

@@ -36,6 +36,9 @@ export async function openAccess(file: FileHandle): Promise<AccessHandle> {
 /** The directory that holds one directory for each store. */
 const STORES_DIRECTORY = "castaway";
 
+/** The node's files are in this directory of a store, which is beside the lock and the reserve. */
+export const DATA_DIRECTORY = "data";
+
 export async function storesDirectory(): Promise<FileSystemDirectoryHandle> {
   const root = await navigator.storage.getDirectory().catch((error) => {
     // This is how Safari refuses a private window. Firefox uses the same name for real failures, but not the same text.
@@ -47,14 +50,29 @@ export async function storesDirectory(): Promise<FileSystemDirectoryHandle> {
   });
 }
 
+/** Looks up a path in the stores' directory, without creating anything. */
+async function lookUp(...path: string[]): Promise<FileSystemDirectoryHandle> {
+  let directory = await navigator.storage.getDirectory();
+  for (const name of [STORES_DIRECTORY, ...path]) directory = await directory.getDirectoryHandle(name);
+  return directory;
+}
+
 /** Returns the name of the error from looking up a path in the stores' directory, or "" if it exists. */
-async function lookupError(...path: string[]): Promise<string> {
+function lookupError(...path: string[]): Promise<string> {
+  return lookUp(...path).then(() => "", errorName);
+}
+
+/**
+ * Returns a text that differs between a store and any later one of the same name: the random IDs that its first node
+ * has saved (see server/core/identity.go). The result is "" if there is no store, and undefined if the storage has failed.
+ */
+export async function readIdentity(directory: string): Promise<string | undefined> {
   try {
-    let directory = await navigator.storage.getDirectory();
-    for (const name of [STORES_DIRECTORY, ...path]) directory = await directory.getDirectoryHandle(name);
-    return "";
+    const data = await lookUp(directory, DATA_DIRECTORY);
+    const handle = await data.getFileHandle("identity.json");
+    return await (await handle.getFile()).text();
   } catch (error) {
-    return errorName(error);
+    return errorName(error) === "NotFoundError" ? "" : undefined;
   }
 }
 

@@ -10,11 +10,15 @@ import {
   type Soon,
 } from "../disk.ts";
 import { errorName, isQuotaError, mayLackSpace } from "./errors.ts";
-import { type AccessHandle, type FileHandle, fileHandle, openAccess, whenClosed } from "./handles.ts";
+import {
+  type AccessHandle,
+  DATA_DIRECTORY,
+  type FileHandle,
+  fileHandle,
+  openAccess,
+  whenClosed,
+} from "./handles.ts";
 import { Reserve } from "./reserve.ts";
-
-/** The data directory, which is beside the lock and the reserve. */
-const DATA = "data";
 
 // An entry has no handle if it was created after `OriginFiles` began to discard changes.
 interface Directory {
@@ -90,7 +94,7 @@ class OriginFiles implements Files {
   /** Returns the bytes in the data directory. */
   async storeSize(): Promise<number> {
     await this.#reading;
-    const data = this.#root.entries.get(DATA);
+    const data = this.#root.entries.get(DATA_DIRECTORY);
     return data ? sizeOf(data) : 0;
   }
 
@@ -364,7 +368,7 @@ export async function openFiles(root: FileSystemDirectoryHandle, lock: AccessHan
   const tree = await readTree(root);
   const reserve = new Reserve(root, lock);
   // The start of an existing store might need the reserve.
-  if (tree.entries.has(DATA)) await reserve.refill();
+  if (tree.entries.has(DATA_DIRECTORY)) await reserve.refill();
   else reserve.postpone();
   return new OriginFiles(tree, reserve, hooks);
 }

@@ -18,6 +18,9 @@
 // An owner that is closed answers the calls that it has begun, ignores the others, and says farewell. Its clients then
 // know that a call without a reply was not executed, and send it to the next owner. A tab that is being unloaded or
 // frozen has no time for that. It only announces that it has left, so that later calls wait for the next owner.
+//
+// A page in the back/forward cache counts as gone. When it returns, it checks that the store is still the one that it
+// opened, and joins as a new client.
 
 import { HEADER_BYTES, writeMessage } from "../framing.ts";
 import type { NodeOptions } from "../options.ts";
@@ -38,6 +41,8 @@ export function storeNames(directory: string) {
     openLock: `castaway/${directory}/open`,
   };
 }
+
+export type StoreNames = ReturnType<typeof storeNames>;
 
 /** Returns the name of a client's channel, and of a lock that it holds so that the owner notices its end. */
 export function clientName(client: string): string {

@@ -13,16 +13,16 @@ import {
   startWorker,
   storageError,
 } from "./errors.ts";
-import { isMissing, storesDirectory, whenClosed } from "./handles.ts";
-import { holdLock } from "./locks.ts";
+import { isMissing, readIdentity, storesDirectory, whenClosed } from "./handles.ts";
+import { followLifecycle } from "./lifecycle.ts";
 import { findDirectory, isTaken } from "./names.ts";
+import { Presence } from "./presence.ts";
 import {
   type Announcement,
   BatchWriter,
-  clientName,
   type Join,
-  newClientId,
   PROTOCOL_VERSION,
+  type StoreNames,
   storeNames,
   type ToClient,
 } from "./protocol.ts";
@@ -61,6 +61,8 @@ const LASTING_CALLS: unknown[] = [
 ];
 
 const OWNER_GONE = "the tab that owned the store has gone";
+const CACHED = "the page was in the back/forward cache";
+const DESTROYED = "the store was destroyed";
 const CLEARED = "the store was deleted when the site's data was cleared: open it again to get an empty one";
 
 function stalled(): UnavailableError {
@@ -73,13 +75,14 @@ function stalled(): UnavailableError {
 /** A connection to a store that tabs share, as described in protocol.ts. */
 export class SharedConnection implements Connection {
   readonly #setup: SharedOptions;
-  readonly #names: ReturnType<typeof storeNames>;
+  readonly #names: StoreNames;
   readonly #listener: Listener;
-  readonly #client: string;
   readonly #ended = new AbortController();
   readonly #announcements: BroadcastChannel;
-  readonly #channel: BroadcastChannel;
   readonly #module: Promise<WebAssembly.Module>;
+  #presence: Presence;
+  /** The result of `readIdentity` for the store that `open` has returned. */
+  #identity: string | undefined;
   #candidate: Candidate | undefined;
   #attempt = 0;
   /** The current session, or undefined from the end of one owner until the welcome of the next. */
@@ -108,9 +111,10 @@ export class SharedConnection implements Connection {
     const directory = await findDirectory(setup.name, { create: true });
     const connection = new SharedConnection(setup, directory, module, listener);
     const welcomed = connection.#nextSession();
-    connection.#start(worker).catch((error) => connection.#fail(error));
+    connection.#start(worker);
     // Another tab may serve this one first, but a tab that could not take over must say so now.
     await Promise.all([welcomed, connection.#module]);
+    connection.#identity = await readIdentity(directory);
     connection.#ended.signal.throwIfAborted();
     connection.#isOpen = true;
     return connection;
@@ -124,11 +128,10 @@ export class SharedConnection implements Connection {
   ) {
     this.#setup = setup;
     this.#names = storeNames(directory);
-    this.#client = newClientId(this.#names.channel);
     this.#listener = listener;
     this.#module = module;
     this.#announcements = new BroadcastChannel(this.#names.channel);
-    this.#channel = new BroadcastChannel(clientName(this.#client));
+    this.#presence = this.#newPresence();
   }
 
   send(id: number, call: Uint8Array): void {
@@ -160,53 +163,75 @@ export class SharedConnection implements Connection {
     if (error) throw error;
   }
 
-  async #start(worker: StartedWorker): Promise<void> {
+  #start(worker: StartedWorker): void {
     const { signal } = this.#ended;
     this.#candidate = this.#newCandidate(worker);
-    await Promise.all([
-      holdLock(clientName(this.#client), "exclusive", signal),
-      holdLock(this.#names.openLock, "shared", signal, () => {
-        this.#fail(new DestroyedError("the store was destroyed"));
-      }),
-    ]);
-    signal.throwIfAborted();
-    this.#channel.onmessage = ({ data }: MessageEvent<ToClient>) => this.#receive(data);
-    this.#announcements.onmessage = ({ data }: MessageEvent<Announcement>) => {
-      if (data.type === "elected" && !this.#candidate?.isOwner) this.#announce(this.#endSession());
-      if (data.type === "left" && !this.#candidate?.isOwner) this.#endSession();
-      if (data.type === "cleared") this.#fail(new DestroyedError(CLEARED));
-      if (data.type !== "restart") return;
-      this.#endReason = data.reason;
-      if (this.#candidate?.isOwner) void this.#stepDown();
-    };
+    this.#announcements.onmessage = ({ data }: MessageEvent<Announcement>) => this.#hear(data);
     const ticker = setInterval(() => this.#tick(), 1000);
     signal.addEventListener("abort", () => clearInterval(ticker));
-    this.#followLifecycle();
-    this.#candidate.enqueue(this.#names.ownerLock);
+
+    followLifecycle(
+      {
+        unload: () => this.#announceLeaving(),
+        freeze: () => this.#withdraw(),
+        resume: () => this.#requeue(),
+        enterCache: () => this.#enterCache(),
+        leaveCache: () => this.#leaveCache(),
+      },
+      signal,
+    );
+    this.#arrive().catch((error) => this.#fail(error));
+  }
+
+  #newPresence(): Presence {
+    return new Presence(this.#names, {
+      message: (message) => this.#receive(message),
+      destroyed: () => this.#fail(new DestroyedError(DESTROYED)),
+    });
+  }
+
+  /** Becomes one of the store's clients, which waits both for a session and for the owner's lock. */
+  async #arrive(): Promise<void> {
+    const presence = this.#presence;
+    await presence.arrive(() => this.#checkIdentity());
+    if (!presence.isPresent) return;
+
+    if (this.#candidate) this.#candidate.enqueue(this.#names.ownerLock);
+    else this.#requeue();
     this.#announce(this.#joinRequest());
   }
 
-  /** A frozen tab would keep the lock, or get it, without serving anybody. */
-  #followLifecycle(): void {
-    const { signal } = this.#ended;
-    const announceLeaving = () => this.#candidate?.isOwner && this.#announce({ type: "left" });
-    const withdraw = () => {
-      announceLeaving();
-      const wasOwner = this.#candidate?.isOwner;
-      this.#candidate?.terminate();
-      this.#candidate = undefined;
-      if (wasOwner) this.#endSession();
-    };
-    globalThis.document?.addEventListener("freeze", withdraw, { signal });
-    globalThis.document?.addEventListener("resume", () => this.#requeue(), { signal });
-    addEventListener("pagehide", (event) => (event.persisted ? withdraw() : announceLeaving()), { signal });
-    // Safari drops the messages for a page in the back/forward cache, so the page might have missed replies or an
-    // election. Capturing lets us replace the session before the page's own listeners make calls.
-    const restore = (event: PageTransitionEvent) => {
-      if (event.persisted) this.#rejoin("the page was in the back/forward cache");
-      this.#requeue();
-    };
-    addEventListener("pageshow", restore, { signal, capture: true });
+  /** Throws if the store that was opened is certainly gone, even if another one has taken its name. */
+  async #checkIdentity(): Promise<void> {
+    if (!this.#identity) return;
+    const identity = await readIdentity(this.#names.directory);
+    if (identity !== undefined && identity !== this.#identity) throw new DestroyedError(DESTROYED);
+  }
+
+  #announceLeaving(): void {
+    if (this.#candidate?.isOwner) this.#announce({ type: "left" });
+  }
+
+  /** A frozen tab would keep the owner's lock, or get it, without serving anybody. */
+  #withdraw(): void {
+    this.#announceLeaving();
+    const wasOwner = this.#candidate?.isOwner;
+    this.#candidate?.terminate();
+    this.#candidate = undefined;
+    if (wasOwner) this.#endSession();
+  }
+
+  #enterCache(): void {
+    this.#endReason = CACHED;
+    this.#withdraw();
+    this.#presence.leave();
+  }
+
+  #leaveCache(): void {
+    this.#presence.end();
+    this.#presence = this.#newPresence();
+    this.#endSession();
+    this.#arrive().catch((error) => this.#fail(error));
   }
 
   #newCandidate(worker: StartedWorker): Candidate {
@@ -230,7 +255,7 @@ export class SharedConnection implements Connection {
   }
 
   #requeue(): void {
-    if (this.#candidate || this.#ended.signal.aborted) return;
+    if (this.#candidate || !this.#presence.isPresent) return;
     try {
       this.#candidate = this.#newCandidate(startWorker(this.#setup.worker));
       this.#candidate.enqueue(this.#names.ownerLock);
@@ -271,14 +296,25 @@ export class SharedConnection implements Connection {
     return {
       type: "join",
       version: PROTOCOL_VERSION,
-      client: this.#client,
+      client: this.#presence.client,
       attempt: this.#attempt,
       options: formatOptions(this.#setup.options),
     };
   }
 
   #announce(announcement: Announcement): void {
-    if (!this.#ended.signal.aborted) this.#announcements.postMessage(announcement);
+    if (this.#presence.isPresent) this.#announcements.postMessage(announcement);
+  }
+
+  #hear(announcement: Announcement): void {
+    const isOwner = this.#candidate?.isOwner;
+    if (announcement.type === "elected" && !isOwner) this.#announce(this.#endSession());
+    if (announcement.type === "left" && !isOwner) this.#endSession();
+    if (announcement.type === "cleared") this.#fail(new DestroyedError(CLEARED));
+    if (announcement.type === "restart") {
+      this.#endReason = announcement.reason;
+      if (isOwner) void this.#stepDown();
+    }
   }
 
   #nextSession(): Promise<void> {
@@ -311,7 +347,7 @@ export class SharedConnection implements Connection {
   }
 
   #beginWorkerSession(id: string): void {
-    const port = this.#candidate?.isOwner ? this.#candidate : this.#channel;
+    const port = this.#candidate?.isOwner ? this.#candidate : this.#presence.channel;
     const calls = new BatchWriter((messages) => {
       if (this.#session?.id === id)
         port.postMessage({ type: "batch", session: id, messages, overlaps: !this.#wasIdle });
@@ -342,6 +378,8 @@ export class SharedConnection implements Connection {
 
   /** Notices an owner that does not respond. Its lock is never taken from it, because its files stay open. */
   #tick(): void {
+    if (!this.#presence.isPresent) return;
+
     // Every tab checks the files, not only the owner: if the owner's tab is hidden, the browser slows its timers.
     if (this.#session || this.#candidate?.hasOpenedFiles) void this.#checkFiles();
 
@@ -408,7 +446,7 @@ export class SharedConnection implements Connection {
     this.#ended.abort(error);
     this.#session = undefined;
     this.#announcements.close();
-    this.#channel.close();
+    this.#presence.end();
     for (const waiter of this.#waiting.splice(0)) waiter.reject(error);
   }
 }

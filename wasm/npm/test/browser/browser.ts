@@ -129,3 +129,21 @@ export async function crash(page: Page): Promise<void> {
   }
   await page.close();
 }
+
+/**
+ * Imitates a page's move into the back/forward cache, where it gets no messages. Chromium and Firefox don't cache a page
+ * that has Web Locks, so only the tour in WebKit uses the real cache.
+ */
+export function enterCache(page: Page): Promise<void> {
+  return page.evaluate(() => {
+    setBroadcasts("drop");
+    dispatchEvent(new PageTransitionEvent("pagehide", { persisted: true }));
+  });
+}
+
+export function leaveCache(page: Page): Promise<void> {
+  return page.evaluate(() => {
+    setBroadcasts("deliver");
+    dispatchEvent(new PageTransitionEvent("pageshow", { persisted: true }));
+  });
+}

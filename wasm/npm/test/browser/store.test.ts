@@ -358,40 +358,6 @@ describe("several tabs", () => {
     },
   );
 
-  // Chromium reloads such a page, so this imitates Safari, which keeps it and drops its messages.
-  test.for(["stays", "reloads"])(
-    "a tab returns from the back/forward cache after the owner %s",
-    async (change) => {
-      const name = `cached while the owner ${change}`;
-      const [a, b] = [await tab(name), await tab(name)];
-      const watch = await b.evaluateHandle(() => db.watch({ prefix: "" }, { from: 2 }));
-      await get(b, "k");
-      await b.evaluate(() => {
-        setBroadcasts("drop");
-        dispatchEvent(new PageTransitionEvent("pagehide", { persisted: true }));
-        void errorOf(db.put("saved", "on leaving"));
-      });
-      await a.evaluate(() => db.watch("saved", { from: 2 }).next());
-      if (change === "reloads") {
-        await reload(a);
-        await openStore(a, name);
-      }
-      await put(a, "k", "missed");
-
-      await b.evaluate(() => {
-        setBroadcasts("deliver");
-        dispatchEvent(new PageTransitionEvent("pageshow", { persisted: true }));
-      });
-      await put(b, "k", "back");
-      const values = await watch.evaluate(async (watch) => {
-        const values = [];
-        for await (const event of watch) if (values.push(event.value) === 3) break;
-        return values;
-      });
-      expect(values).toEqual(["on leaving", "missed", "back"]);
-    },
-  );
-
   test("a tab that has missed an election joins again after its calls time out", async () => {
     const [a, b, c] = [await tab("missed"), await tab("missed"), await tab("missed")];
     await c.evaluate(() => setBroadcasts("drop"));
