@@ -12,12 +12,19 @@ const { DriverService } = require("selenium-webdriver/remote");
 
 export interface Tab {
   goto(url: string): Promise<unknown>;
+  /** Presses the browser's button. */
+  go(direction: "back" | "forward"): Promise<unknown>;
   /** Evaluates an expression, and awaits its result. */
   evaluate(expression: string): Promise<unknown>;
   click(xpath: string): Promise<void>;
   /** Types into the element that has the focus. */
   type(text: string): Promise<void>;
   close(): Promise<void>;
+}
+
+export interface Driver {
+  newTab(): Promise<Tab>;
+  quit(): Promise<void>;
 }
 
 const size = { width: 1280, height: 900 };
@@ -28,15 +35,20 @@ async function puppeteerTab(browser: Browser): Promise<Tab> {
   page.setDefaultTimeout(0);
   return {
     goto: (url) => page.goto(url),
+    go: (direction) => (direction === "back" ? page.goBack() : page.goForward()),
     evaluate: (expression) => page.evaluate(expression),
     click: (xpath) => page.click(`xpath/${xpath}`),
     type: (text) => page.keyboard.type(text),
-    close: () => browser.close(),
+    close: () => page.close(),
   };
 }
 
+function puppeteerDriver(browser: Browser): Driver {
+  return { newTab: () => puppeteerTab(browser), quit: () => browser.close() };
+}
+
 /** Starts WebKitGTK, which needs a display. An automated session is always a private one. */
-async function webkitTab(): Promise<Tab> {
+async function webkitDriver(): Promise<Driver> {
   const port = await findFreePort();
   const service = new DriverService("WebKitWebDriver", {
     port,
@@ -55,12 +67,32 @@ async function webkitTab(): Promise<Tab> {
       timeouts: { script: stepTimeout },
     })
     .build();
-  await driver.manage().window().setRect(size);
+  const firstWindow = await driver.getWindowHandle();
   return {
-    goto: (url) => driver.get(url),
-    evaluate: (expression) => driver.executeScript(`return ${expression}`),
+    async newTab() {
+      await driver.switchTo().window(firstWindow); // the current one may have been closed
+      await driver.switchTo().newWindow("window");
+      await driver.manage().window().setRect(size);
+      return webkitTab(driver, await driver.getWindowHandle());
+    },
+    quit: () => driver.quit().finally(() => service.kill()),
+  };
+}
+
+function webkitTab(driver: ReturnType<typeof require>, handle: string): Tab {
+  /** WebDriver sends each command to the current window. */
+  const inTab =
+    <Result>(command: (argument: string) => Promise<Result>) =>
+    async (argument = "") => {
+      await driver.switchTo().window(handle);
+      return command(argument);
+    };
+  return {
+    goto: inTab((url) => driver.get(url)),
+    go: inTab((direction) => driver.navigate()[direction]()),
+    evaluate: inTab((expression) => driver.executeScript(`return ${expression}`)),
     // The driver's own click refuses SVG groups, so this moves the mouse, as Puppeteer does.
-    click: async (xpath) => {
+    click: inTab(async (xpath) => {
       const center = await driver.executeScript(
         `arguments[0].scrollIntoView({ block: "nearest", behavior: "instant" });
         const { x, y, width, height } = arguments[0].getBoundingClientRect();
@@ -69,17 +101,17 @@ async function webkitTab(): Promise<Tab> {
       );
       // Without the pause, the next click in the same place would count as a double click, which lessons ignore.
       await driver.actions().move(center).click().pause(600).perform();
-    },
-    type: (text) => driver.switchTo().activeElement().sendKeys(text.replaceAll("\n", "\uE007")),
-    close: () => driver.quit().finally(() => service.kill()),
+    }),
+    type: inTab((text) => driver.switchTo().activeElement().sendKeys(text.replaceAll("\n", "\uE007"))),
+    close: inTab(() => driver.close()),
   };
 }
 
 export const drivers = {
-  Chromium: async () => puppeteerTab(await launch()),
+  Chromium: async () => puppeteerDriver(await launch()),
   Firefox: async () =>
-    puppeteerTab(
+    puppeteerDriver(
       await puppeteer.launch({ browser: "firefox", executablePath: "/usr/bin/firefox-esr", timeout: 0 }),
     ),
-  WebKit: webkitTab,
+  WebKit: webkitDriver,
 };

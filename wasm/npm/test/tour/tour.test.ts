@@ -3,10 +3,11 @@
 import { execFileSync } from "node:child_process";
 import { fileURLToPath } from "node:url";
 import { preview } from "vite";
-import { afterAll, beforeAll, describe, expect, inject, test } from "vitest";
+import { afterAll, beforeAll, describe, expect, inject, onTestFinished, test } from "vitest";
 import { withoutCompression } from "../browser/project.ts";
 import { stepTimeout } from "../browser/timeout.ts";
-import { drivers, type Tab } from "./drivers.ts";
+import { type Driver, drivers, type Tab } from "./drivers.ts";
+import { startFileProxy } from "./file-proxy.ts";
 
 const root = new URL("../../../../", import.meta.url);
 const file = (path: string) => fileURLToPath(new URL(path, root));
@@ -27,10 +28,12 @@ const link = String(
 ).match(/#\S+/)?.[0];
 
 describe.each(Object.entries(drivers))("%s", (engine, start) => {
+  let driver: Driver;
   let tab: Tab;
   beforeAll(async () => {
-    tab = await start();
-    return () => tab.close();
+    driver = await start();
+    tab = await driver.newTab();
+    return () => driver.quit();
   });
 
   const poll = (expression: string) => expect.poll(() => tab.evaluate(expression), { interval: 200 });
@@ -161,5 +164,117 @@ describe.each(Object.entries(drivers))("%s", (engine, start) => {
     expect(await write()).toBe(2);
     const saved = [await write('"tour"'), await write('"tour"')];
     expect(saved).toEqual(engine === "WebKit" ? ["NoStorageError", "NoStorageError"] : [2, 3]);
+  });
+
+  /** Returns the URL at which the site on a port can save files, which in WebKit takes a stand-in. */
+  async function withFiles(port: number): Promise<string> {
+    if (engine !== "WebKit") return `http://127.0.0.1:${port}/`;
+    const proxy = await startFileProxy(port);
+    onTestFinished(proxy.close);
+    return `http://127.0.0.1:${proxy.port}/`;
+  }
+
+  /** Presses Back or Forward, and reports whether the page came from the cache. Only WebKit must use that. */
+  async function go(direction: "back" | "forward"): Promise<boolean> {
+    await tab.evaluate("window.wasLeft = true");
+    await tab.go(direction);
+    const wasCached = await tab.evaluate('"wasLeft" in window');
+    if (engine === "WebKit") expect(wasCached).toBe(true);
+    return wasCached === true;
+  }
+
+  /** Goes to another page, from which `go` can return. */
+  async function follow(url: string): Promise<void> {
+    await tab.evaluate("window.wasLeft = true");
+    await tab.goto(url);
+  }
+
+  test("the Terminal survives Back and Forward", async () => {
+    const site = await withFiles(Number(new URL(server.resolvedUrls?.local[0] ?? "").port));
+    let count = 0;
+    const putAndGet = async () => {
+      await see("saved on this device");
+      await click('//*[@aria-label="Command"]');
+      await tab.type(`etcdctl put visits ${++count} && etcdctl get visits -w fields\n`);
+      await see(new RegExp(`"Version" : ${count}\\b`));
+      expect(await tab.evaluate("document.body.innerText")).not.toMatch(/erased/);
+    };
+
+    await tab.goto(`${site}terminal.html`);
+    await putAndGet();
+    await follow(`${site}terminal.html?second`);
+    await putAndGet();
+    for (const direction of ["back", "forward", "back"] as const) {
+      await go(direction);
+      await putAndGet();
+    }
+  });
+
+  /** Opens a store as `db`, with a watch of its writes, and a read that is pending when the page leaves. */
+  async function openStore(page: Tab, name: string): Promise<void> {
+    await expect.poll(() => page.evaluate('"castaway" in window')).toBe(true);
+    await page.evaluate(`castaway.open("${name}", { persist: false }).then((db) => {
+      Object.assign(window, { db, events: db.watch("count", { from: 2 }), watched: 0 });
+      addEventListener("pagehide", () => (window.lastRead = db.get("count")));
+    })`);
+  }
+
+  /** Writes to the store, and returns the number of writes that the page's watch has delivered in order. */
+  function writeAndWatch(page: Tab): Promise<unknown> {
+    return page.evaluate(`(async () => {
+      await db.get("count"); // this waits for a takeover, during which a write's outcome may be unknown
+      const { revision } = await db.put("count", "");
+      for (;;) {
+        const { value } = await events.next();
+        if (value.version !== ++watched) return "an event was skipped or repeated";
+        if (value.modRevision === revision) return watched;
+      }
+    })()`);
+  }
+
+  // The first page is the owner until it leaves. From then on, the other tab is the owner, if there is one.
+  test.each(["alone", "beside another tab"])("the store survives Back and Forward %s", async (name) => {
+    const site = await withFiles(inject("ports").built);
+    await tab.goto(site);
+    await openStore(tab, name);
+    const pages = [tab];
+    if (name !== "alone") pages.unshift(await anotherTab(site, name));
+
+    let count = 0;
+    const writeInEach = async () => {
+      for (const page of pages) expect(await writeAndWatch(page)).toBe(++count);
+    };
+    await writeInEach();
+    await follow(`${site}?second`);
+    await openStore(tab, name);
+    await writeInEach();
+    for (const direction of ["back", "forward", "back", "forward"] as const) {
+      if (await go(direction)) expect(await tab.evaluate("lastRead.then((kv) => kv.key)")).toBe("count");
+      else await openStore(tab, name);
+      await writeInEach();
+    }
+  });
+
+  async function anotherTab(site: string, name: string): Promise<Tab> {
+    const other = await driver.newTab();
+    onTestFinished(() => other.close());
+    await other.goto(site);
+    await openStore(other, name);
+    return other;
+  }
+
+  test.runIf(engine === "WebKit")("Back doesn't continue on a store that was recreated", async () => {
+    const site = await withFiles(inject("ports").built);
+    await tab.goto(site);
+    await openStore(tab, "recreated");
+    await follow(`${site}?second`);
+    await poll('"castaway" in window').toBe(true);
+    await tab.evaluate('castaway.destroy("recreated")');
+    await openStore(tab, "recreated");
+
+    await go("back");
+    expect(await tab.evaluate('db.get("count").catch(String)')).toBe(
+      "UnavailableError: the store was destroyed",
+    );
   });
 });
