@@ -123,7 +123,7 @@ export class Candidate {
       if (message.type === "disk") this.#pageNode?.receive(message);
     } else if (message.type === "opened") {
       this.#hasOpenedFiles = true;
-      if (message.isForPage) this.#pageNode?.allowFiles();
+      if (message.isForPage) this.#pageNode?.allowFiles(message.freesLocks);
       else this.#handOver();
     } else if (message.type === "shared") {
       this.#handOver();

@@ -19,6 +19,8 @@ export interface PageNodeListener {
 /** A node that runs in the page for the owner's own client, and has the worker carry out its file operations. */
 export class PageNode {
   readonly #listener: PageNodeListener;
+  /** The engine reads these when it opens the files. */
+  readonly #options: NodeOptions;
   readonly #engine: Engine;
   #state: "starting" | "open" | "closing" | "ended" = "starting";
   /** Resolves if the worker has opened the files for this node. Until then, the node has not touched them. */
@@ -35,14 +37,16 @@ export class PageNode {
 
   constructor(module: Promise<WebAssembly.Module>, options: NodeOptions, listener: PageNodeListener) {
     this.#listener = listener;
+    this.#options = { ...options };
     this.#engine = new Engine(
-      { options, disk: (operations) => this.#operate(operations) },
+      { options: this.#options, disk: (operations) => this.#operate(operations) },
       { reply: (id, reply) => this.#reply(id, reply), fail: (error) => this.#fail(error) },
     );
     this.#start(module).catch((error) => this.#fail(error));
   }
 
-  allowFiles(): void {
+  allowFiles(freesLocks: boolean): void {
+    this.#options.freesLocks = freesLocks;
     this.#filesAllowed.resolve();
   }
 

@@ -1,5 +1,5 @@
 import { holdLock } from "./locks.ts";
-import { clientName, newClientId, type StoreNames, type ToClient } from "./protocol.ts";
+import { clientName, newClientId, openingLock, type StoreNames, type ToClient } from "./protocol.ts";
 
 export interface PresenceListener {
   /** Takes a message from the owner. */
@@ -20,6 +20,7 @@ export class Presence {
   readonly #names: StoreNames;
   readonly #listener: PresenceListener;
   readonly #ended = new AbortController();
+  readonly #opening = new AbortController();
   #state: "arriving" | "present" | "gone" = "arriving";
 
   constructor(names: StoreNames, listener: PresenceListener) {
@@ -36,23 +37,30 @@ export class Presence {
   }
 
   /**
-   * Takes the locks, and then calls `checkStore` while the store can't be destroyed unnoticed. If the page leaves
-   * meanwhile, `isPresent` stays false.
+   * Takes the locks, and then calls `checkStore` while the store can't be destroyed unnoticed. `isOpening` means that
+   * the client has had no use of the store yet. If the page leaves meanwhile, `isPresent` stays false.
    */
-  async arrive(checkStore: () => Promise<void>): Promise<void> {
+  async arrive(isOpening: boolean, checkStore: () => Promise<void>): Promise<void> {
     const { signal } = this.#ended;
     const onStolen = () => this.#state === "gone" || this.#listener.destroyed();
+    const holdClientLock = async () => {
+      // In the other order, the client would briefly look like one that has been served.
+      if (isOpening) await holdLock(openingLock(this.client), "exclusive", this.#opening.signal);
+      await holdLock(clientName(this.client), "exclusive", signal);
+    };
 
     try {
-      await Promise.all([
-        holdLock(clientName(this.client), "exclusive", signal),
-        holdLock(this.#names.openLock, "shared", signal, onStolen),
-      ]);
+      await Promise.all([holdClientLock(), holdLock(this.#names.openLock, "shared", signal, onStolen)]);
       await checkStore();
     } catch (error) {
       if (this.#state !== "gone") throw error;
     }
     if (this.#state === "arriving") this.#state = "present";
+  }
+
+  /** Shows later owners that the client has been served, and so might hold one of the store's locks. */
+  endOpening(): void {
+    this.#opening.abort();
   }
 
   /**
@@ -67,6 +75,7 @@ export class Presence {
   end(): void {
     this.leave();
     this.#ended.abort();
+    this.#opening.abort();
     this.channel.close();
   }
 }

@@ -21,6 +21,9 @@
 //
 // A page in the back/forward cache counts as gone. When it returns, it checks that the store is still the one that it
 // opened, and joins as a new client.
+//
+// Only a client that has been served can hold a lock of `Store.lock`. So a node frees those locks at its start if all
+// clients are still opening the store, which each shows with a Web Lock. Releases that lack it count as served.
 
 import { HEADER_BYTES, writeMessage } from "../framing.ts";
 import type { NodeOptions } from "../options.ts";
@@ -49,18 +52,24 @@ export function clientName(client: string): string {
   return `castaway-client/${client}`;
 }
 
+/** Returns the name of a lock that a client holds from before it takes that of `clientName` until its first session. */
+export function openingLock(client: string): string {
+  return `castaway-opening/${client}`;
+}
+
 /** Returns an ID for a new client. It starts with the store's channel so that `findClients` can recognize it. */
 export function newClientId(channel: string): string {
   return `${channel}/${crypto.randomUUID()}`;
 }
 
-/** Returns the IDs of the clients that have a store open. */
-export async function findClients(channel: string): Promise<string[]> {
+/** Returns the IDs of the clients that have a store open, and whether none of them has been served yet. */
+export async function findClients(channel: string): Promise<{ clients: string[]; areAllOpening: boolean }> {
   const { held = [] } = await navigator.locks.query();
-  const locks = held
-    .map(({ name = "" }) => name)
-    .filter((name) => name.startsWith(clientName(`${channel}/`)));
-  return locks.map((name) => name.slice(clientName("").length));
+  const locks = held.map(({ name = "" }) => name);
+  const clients = locks
+    .filter((name) => name.startsWith(clientName(`${channel}/`)))
+    .map((name) => name.slice(clientName("").length));
+  return { clients, areAllOpening: clients.every((client) => locks.includes(openingLock(client))) };
 }
 
 export interface Join {
@@ -136,7 +145,7 @@ export interface Stopped {
 
 export type FromWorker =
   /** The files are open. Unless `isForPage` is set, the worker ignores the page's operations and waits for Serve. */
-  | { type: "opened"; isForPage: boolean }
+  | { type: "opened"; isForPage: boolean; freesLocks: boolean }
   | DiskMessage
   | { type: "probe" }
   /** Another client wants to join, so the page must hand over. */

@@ -29,7 +29,7 @@ import {
 
 export interface SharedOptions {
   name: string;
-  /** `dir` and `allowUnlocked` are ignored. */
+  /** `dir`, `allowUnlocked`, and `freesLocks` are ignored. */
   options: NodeOptions;
   /** Returns the compiled node.wasm. */
   module(): Promise<WebAssembly.Module>;
@@ -193,7 +193,7 @@ export class SharedConnection implements Connection {
   /** Becomes one of the store's clients, which waits both for a session and for the owner's lock. */
   async #arrive(): Promise<void> {
     const presence = this.#presence;
-    await presence.arrive(() => this.#checkIdentity());
+    await presence.arrive(!this.#isOpen, () => this.#checkIdentity());
     if (!presence.isPresent) return;
 
     if (this.#candidate) this.#candidate.enqueue(this.#names.ownerLock);
@@ -360,6 +360,7 @@ export class SharedConnection implements Connection {
 
   #beginSession(session: Session): void {
     this.#session = session;
+    this.#presence.endOpening();
     this.#endReason = OWNER_GONE;
     this.#silentSeconds = 0;
     for (const [id, call] of this.#unsent.splice(0)) session.send(id, call);

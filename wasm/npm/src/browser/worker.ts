@@ -88,12 +88,12 @@ async function start(directoryName: string): Promise<void> {
 
   const restart = (reason: string) =>
     announcements.postMessage({ type: "restart", reason } satisfies Announcement);
-  const [files, clients] = await Promise.all([
+  const [files, { clients, areAllOpening }] = await Promise.all([
     openFileSystem(directory, lock, { onSpace: () => restart("there is space for writes again") }),
     findClients(names.channel),
   ]);
   const isForPage = clients.length <= 1 && (await files.size()) <= MAX_FILE_BYTES_IN_PAGE;
-  post({ type: "opened", isForPage });
+  post({ type: "opened", isForPage, freesLocks: areAllOpening });
   if (isForPage) {
     pageFiles.resolve(files);
     void joined.promise.then(() => post({ type: "shared" }));
@@ -114,14 +114,19 @@ async function serve(
     if (lacksSpace(error)) restart(OUT_OF_SPACE);
     else stop(error);
   };
-  const [module, fileBytes, clients] = await Promise.all([
+  const [module, fileBytes, { clients, areAllOpening }] = await Promise.all([
     compiled.promise,
     files.size(),
     findClients(channel),
   ]);
   files.beginStart();
   const node = await startEngine(
-    { module, options, disk: admittingCalls(files.disk), fileBytes },
+    {
+      module,
+      options: { ...options, freesLocks: areAllOpening },
+      disk: admittingCalls(files.disk),
+      fileBytes,
+    },
     { reply: (id, reply) => serving?.owner.reply(id, reply), fail },
   );
   files.endStart();

@@ -1,8 +1,17 @@
-// Where the node runs, and its move from the page to the worker.
+// Where the node runs, its move from the page to the worker, and what becomes of locks when another node starts.
 import type { Browser, Page } from "puppeteer-core";
-import { afterAll, afterEach, beforeAll, expect, inject, test } from "vitest";
+import { afterAll, afterEach, beforeAll, describe, expect, inject, test } from "vitest";
 import { MAX_FILE_BYTES_IN_PAGE, MAX_WEIGHT_IN_PAGE } from "../../src/browser/protocol.ts";
-import { isFirefox, launch, newTab, openStore, ownsStore } from "./browser.ts";
+import {
+  enterCache,
+  isFirefox,
+  launch,
+  leaveCache,
+  newTab,
+  openStore,
+  ownsStore,
+  reload,
+} from "./browser.ts";
 
 declare global {
   /** The types of the messages that the page has posted to its workers. */
@@ -239,4 +248,97 @@ test("polling in the page lets timers run", async () => {
     return polls;
   });
   expect(polls).toBeLessThan(1e6);
+});
+
+/** Takes a lock that outlasts the test, and never releases it. */
+function takeLock(page: Page): Promise<void> {
+  return page.evaluate(
+    () =>
+      new Promise<void>(
+        (onHeld) => void errorOf(db.lock("job", { ttl: 3600 }, () => new Promise(() => onHeld()))),
+      ),
+  );
+}
+
+const countLocks = (page: Page) =>
+  page.evaluate(async () => (await db.list({ prefix: "castaway/lock/" })).count);
+
+/** Leaves a store without any client, and with a lock whose holder has been reloaded. It returns that tab. */
+async function abandonLock(name: string): Promise<Page> {
+  const page = await tab(name);
+  await takeLock(page);
+  await reload(page);
+  await page.evaluate(interceptPosts);
+  return page;
+}
+
+/** Waits until a store has this many clients. */
+async function untilClients(page: Page, name: string, count: number): Promise<void> {
+  const heldLocks = () => page.evaluate(async () => (await navigator.locks.query()).held ?? []);
+  const countClients = async () =>
+    (await heldLocks()).filter((lock) => lock.name?.startsWith(`castaway-client/castaway/${name}/`)).length;
+  await expect.poll(countClients).toBe(count);
+}
+
+describe("a node frees the locks", () => {
+  test("after a reload of the only tab", async () => {
+    const page = await abandonLock("reloaded");
+    await openStore(page, "reloaded");
+    expect([await countLocks(page), await placeOfNode(page)]).toEqual([0, "page"]);
+  });
+
+  test("if a page opens the store twice at once", async () => {
+    const page = await abandonLock("twice");
+    await Promise.all([openStore(page, "twice"), openStore(page, "twice")]);
+    expect(await countLocks(page)).toBe(0);
+  });
+
+  test("if several tabs open the store at once", async () => {
+    const pages = [await abandonLock("at-once"), await tab(), await tab()] as const;
+    const resumes = await Promise.all(pages.map((page) => page.evaluateHandle(() => delayPosts())));
+    const opened = Promise.all(pages.map((page) => openStore(page, "at-once")));
+    await untilClients(pages[0], "at-once", 3);
+    for (const resume of resumes) await resume.evaluate((resume) => resume());
+    await opened;
+    expect(await countLocks(pages[0])).toBe(0);
+  });
+});
+
+describe("a lock stays", () => {
+  test("through a handover and a change of owner", async () => {
+    const owner = await tab("kept");
+    await takeLock(owner);
+    const guest = await tab("kept");
+    expect([await countLocks(guest), await placeOfNode(owner)]).toEqual([1, "worker"]);
+    await owner.close();
+    expect([await countLocks(guest), await placeOfNode(guest)]).toEqual([1, "page"]);
+  });
+
+  test("through a restart", async () => {
+    const [owner, guest] = [await tab("restarted"), await tab("restarted")];
+    await takeLock(guest);
+    await guest.evaluate(() =>
+      new BroadcastChannel("castaway/restarted").postMessage({ type: "restart", reason: "" }),
+    );
+    await expect.poll(() => ownsStore(guest, "restarted")).toBe(true);
+    expect(await countLocks(owner)).toBe(1);
+  });
+
+  test("when its page returns from the back/forward cache", async () => {
+    const page = await tab("cached");
+    await takeLock(page);
+    await enterCache(page);
+    await leaveCache(page);
+    expect(await countLocks(page)).toBe(1);
+  });
+
+  test("while a client of an older release exists", async () => {
+    const page = await abandonLock("older");
+    await page.evaluate(() =>
+      navigator.locks.request("castaway-client/castaway/older/client", async () => {
+        window.db = await castaway.open("older");
+      }),
+    );
+    expect(await countLocks(page)).toBe(1);
+  });
 });
