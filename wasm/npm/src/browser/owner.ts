@@ -1,5 +1,5 @@
 import type { Connection } from "../connection.ts";
-import { type Call, encode } from "../encode.ts";
+import { encode } from "../encode.ts";
 import { readMessages } from "../framing.ts";
 import { type Caller, Router } from "../router.ts";
 import {
@@ -43,13 +43,13 @@ export class Owner {
     this.#router = new Router(node);
     this.#options = options;
     this.#awaited = new Set(clients);
-    if (clients.length > 0) this.#sendOwnCall(encode.hold(OWNER_READER, 1));
+    if (clients.length > 0) this.sendOwnCall(encode.hold(OWNER_READER, 1).bytes);
   }
 
   /** Stops holding the history for a client that has resumed or gone. */
   stopAwaiting(client: string): void {
     if (this.#awaited.delete(client) && this.#awaited.size === 0)
-      this.#sendOwnCall(encode.release(OWNER_READER));
+      this.sendOwnCall(encode.release(OWNER_READER).bytes);
   }
 
   /** Whether calls are likely to arrive while the node is working on others. */
@@ -111,8 +111,9 @@ export class Owner {
     await Promise.race([this.#until(() => this.#clients.size === 0), timeout]);
   }
 
-  #sendOwnCall({ bytes }: Call): void {
-    this.#router.send({ reply() {}, watches: new Map() }, 1, bytes);
+  /** Passes a call to the node outside any session, and ignores the reply. */
+  sendOwnCall(call: Uint8Array): void {
+    this.#router.send({ reply() {}, watches: new Map() }, 1, call);
   }
 
   #until(condition: () => boolean): Promise<void> {

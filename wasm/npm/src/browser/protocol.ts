@@ -32,7 +32,7 @@ import type { NodeOptions } from "../options.ts";
  * Those who share a store may run different releases of the package. Increase this when these messages, nodewire's, or
  * the registry of node/shared.ts change.
  */
-export const PROTOCOL_VERSION = 8;
+export const PROTOCOL_VERSION = 9;
 
 /** Returns the names of a store's locks and channel, given the result of `findDirectory`. */
 export function storeNames(directory: string) {
@@ -84,7 +84,11 @@ export interface Join {
 
 /** A message on the store's channel. */
 export type Announcement =
-  Join | { type: "elected" | "left" | "cleared" } | { type: "restart"; reason: string };
+  | Join
+  | { type: "elected" | "left" | "cleared" }
+  | { type: "restart"; reason: string }
+  /** A call of a client that has been closed. The owner's worker executes it, and doesn't reply. */
+  | { type: "call"; call: Uint8Array };
 
 export interface Batch {
   type: "batch";
@@ -148,7 +152,7 @@ export type FromWorker =
   | { type: "opened"; isForPage: boolean; freesLocks: boolean }
   | DiskMessage
   | { type: "probe" }
-  /** Another client wants to join, so the page must hand over. */
+  /** Another client wants to join or has sent a call, so the page must hand over. */
   | { type: "shared" }
   | ToClient
   | Stopped;

@@ -163,6 +163,12 @@ export class SharedConnection implements Connection {
     if (error) throw error;
   }
 
+  sendAfterClose(call: Uint8Array): void {
+    const channel = new BroadcastChannel(this.#names.channel);
+    channel.postMessage({ type: "call", call } satisfies Announcement);
+    channel.close();
+  }
+
   #start(worker: StartedWorker): void {
     const { signal } = this.#ended;
     this.#candidate = this.#newCandidate(worker);
@@ -314,6 +320,13 @@ export class SharedConnection implements Connection {
     if (announcement.type === "restart") {
       this.#endReason = announcement.reason;
       if (isOwner) void this.#stepDown();
+    }
+    if (announcement.type === "call" && !this.#session) {
+      // Between two owners, nobody else might have been listening.
+      this.#nextSession().then(
+        () => this.#announce(announcement),
+        () => {},
+      );
     }
   }
 

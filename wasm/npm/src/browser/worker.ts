@@ -78,11 +78,13 @@ async function start(directoryName: string): Promise<void> {
   const { directory, lock } = await lockDirectory(names.directory);
   const announcements = new BroadcastChannel(names.channel);
   // Clients learn now that the previous owner is gone, and keep their new calls until they are welcomed.
-  const joined = deferred<void>();
+  const neededByOthers = deferred<void>();
   announcements.onmessage = ({ data }: MessageEvent<Announcement>) => {
-    if (data.type !== "join") return;
-    joined.resolve();
-    void started.promise.then((owner) => owner.join(data));
+    if (data.type !== "join" && data.type !== "call") return;
+    neededByOthers.resolve();
+    void started.promise.then((owner) =>
+      data.type === "join" ? owner.join(data) : owner.sendOwnCall(data.call),
+    );
   };
   announcements.postMessage({ type: "elected" } satisfies Announcement);
 
@@ -96,7 +98,7 @@ async function start(directoryName: string): Promise<void> {
   post({ type: "opened", isForPage, freesLocks: areAllOpening });
   if (isForPage) {
     pageFiles.resolve(files);
-    void joined.promise.then(() => post({ type: "shared" }));
+    void neededByOthers.promise.then(() => post({ type: "shared" }));
   }
 
   started.resolve(await serve(await handedOver.promise, files, names.channel, restart));
