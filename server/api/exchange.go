@@ -273,6 +273,15 @@ func (b *streamBody) Read(p []byte) (n int, err error) {
 	return n, err
 }
 
+// discardRest reads what the decoder has given up on, and ends the request if the client leaves. As in etcd, a watch
+// continues after an invalid message, but only a read can notice a closed connection or answer a WebSocket's pings and
+// its close frame. Nothing is kept in memory, so the limit on messages doesn't apply.
+func (b *streamBody) discardRest() {
+	if _, err := io.Copy(io.Discard, b.ReadCloser); err != nil {
+		b.exchange.cancel(err)
+	}
+}
+
 // hold keeps a grant until the end of the request.
 func (x *exchange) hold(grant admission.Grant) { x.add(&x.held, grant) }
 

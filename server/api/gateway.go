@@ -53,6 +53,7 @@ func (m jsonMarshaler) NewDecoder(r io.Reader) runtime.Decoder {
 	return runtime.DecoderFunc(func(v any) error {
 		body.messageBytes = 0
 		if decoder.Decode(v) != nil {
+			go body.discardRest()
 			return io.EOF // the gateway stops reading after any error, but would print the others
 		}
 		return nil

@@ -259,22 +259,94 @@ func TestWebSocketMessageLimit(t *testing.T) {
 			_ = conn.Write(f.ctx, websocket.MessageText, []byte(`"`+strings.Repeat("A", 2<<20))) // is cut off
 		}()
 		expect(`"code":8`)
+		_, _, err := conn.Read(f.ctx)
+		f.expect("status", websocket.CloseStatus(err), websocket.StatusNormalClosure)
+		f.expectNoStreams()
 	})
 }
 
-func TestWebSocketEndsWithItsClient(t *testing.T) {
-	for name, leave := range map[string]func(*websocket.Conn) error{
-		"handshake":    func(c *websocket.Conn) error { return c.Close(websocket.StatusNormalClosure, "") },
-		"disconnected": (*websocket.Conn).CloseNow,
-	} {
-		withWebSocket(t, Config{}, func(f *fixture, conn *websocket.Conn, _ func(string)) {
-			f.noError(leave(conn))
-			synctest.Sleep(time.Second)
-			for range f.server.exchanges.Range {
-				t.Errorf("%s: the watch is still being served", name)
-			}
-		})
+// expectNoStreams checks that the gateway has noticed that its clients have left.
+func (f *fixture) expectNoStreams() {
+	synctest.Sleep(time.Second)
+	for range f.server.exchanges.Range {
+		f.t.Error("the stream is still being served")
 	}
+}
+
+// As in etcd, a watch continues after an invalid message. It must still end with its client.
+func TestWebSocketEndsWithItsClient(t *testing.T) {
+	for name, messages := range map[string][]string{
+		"nothing":         nil,
+		"empty":           {""},
+		"incomplete":      {`{"create_request":`},
+		"not JSON":        {"ping", "ping"},
+		"not a request":   {`"ping"`, `{"progress_request":{}}`},
+		"invalid field":   {`{"create_request":{"key":"!"}}`},
+		"beyond the size": {"ping", strings.Repeat("A", 2<<20)},
+	} {
+		for how, leave := range map[string]func(*websocket.Conn) error{
+			"handshake":    func(c *websocket.Conn) error { return c.Close(websocket.StatusNormalClosure, "") },
+			"disconnected": (*websocket.Conn).CloseNow,
+		} {
+			t.Run(name+"/"+how, func(t *testing.T) {
+				withWebSocket(t, Config{RequestBytes: 1}, func(f *fixture, conn *websocket.Conn, expect func(string)) {
+					ctx, cancel := context.WithTimeout(f.ctx, time.Minute)
+					defer cancel()
+					for _, message := range messages {
+						f.noError(conn.Write(ctx, websocket.MessageText, []byte(message)))
+					}
+					synctest.Wait()
+					f.apply(put("k", "v"))
+					expect(`"value":"dg=="`)
+
+					f.noError(leave(conn))
+					f.expectNoStreams()
+				})
+			})
+		}
+	}
+}
+
+// The server stops reading while a client doesn't take its responses, so only a write can notice that it has left.
+func TestWebSocketEndsWithClientThatDoesNotRead(t *testing.T) {
+	withWebSocket(t, Config{}, func(f *fixture, conn *websocket.Conn, _ func(string)) {
+		go func() {
+			for conn.Write(f.ctx, websocket.MessageText, []byte(`{"create_request":{"key":"aw=="}}`)) == nil {
+				continue
+			}
+		}()
+		synctest.Wait()
+
+		f.noError(conn.CloseNow())
+		f.expectNoStreams()
+	})
+}
+
+func TestWebSocketKeepAliveEndsAfterInvalidMessage(t *testing.T) {
+	withServer(t, Config{}, func(f *fixture) {
+		conn, _ := f.listen(nil).webSocket("ws://localhost/v3/lease/keepalive", "")
+		synctest.Wait() // see withWebSocket
+		f.noError(conn.Write(f.ctx, websocket.MessageText, []byte("ping")))
+
+		_, _, err := conn.Read(f.ctx)
+		f.expect("status", websocket.CloseStatus(err), websocket.StatusNormalClosure)
+		f.expectNoStreams()
+	})
+}
+
+func TestStreamedPostEndsWithItsClientAfterInvalidMessage(t *testing.T) {
+	withServer(t, Config{}, func(f *fixture) {
+		conn, err := f.listen(nil).Dial()
+		f.noError(err)
+		const body = `{"create_request":{"key":"aw=="}} ping`
+		const head = "POST /v3/watch HTTP/1.1\r\nHost: localhost\r\nTransfer-Encoding: chunked\r\n\r\n"
+		_, err = fmt.Fprintf(conn, "%s%x\r\n%s\r\n", head, len(body), body)
+		f.noError(err)
+		synctest.Wait()
+
+		f.noError(conn.Close())
+		f.expectNoStreams()
+	})
 }
 
 func TestShutdownDoesNotWaitForWebSocket(t *testing.T) {
