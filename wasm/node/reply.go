@@ -58,7 +58,7 @@ func (s *session) sendError(id uint32, err error, isWrite bool) {
 	case errors.Is(err, kv.ErrNoSpace):
 		e.Code = nodewire.NoSpace
 	case errors.Is(err, core.ErrNotNew):
-		e.Text += "; to discard its contents, pass { replace: true }" // the Terminal looks for this
+		e.Code = nodewire.NotNew
 	}
 	s.send(id, nodewire.Reply{Err: e})
 }

@@ -209,6 +209,12 @@ export function invalidRequest(message: string): InvalidRequestError {
   return new InvalidRequestError(LIMITS[message] ? `${message}: ${LIMITS[message]}` : message);
 }
 
+/**
+ * A snapshot is intact, but importing it needs `replace`. This class is not part of the package's API, and so keeps its
+ * parent's name.
+ */
+export class NotNewError extends InvalidRequestError {}
+
 /** The errors in the order of nodewire.Code. */
 const ERRORS: ((message: string, revision: number) => StoreError)[] = [
   invalidRequest,
@@ -231,6 +237,7 @@ const ERRORS: ((message: string, revision: number) => StoreError)[] = [
     ),
   (message) => new DamagedError(message),
   (message) => new UnavailableError(message.replace("AllowUnlocked", "allowUnlocked")),
+  (message) => new NotNewError(`${message}; to discard its contents, pass { replace: true }`),
 ];
 
 /** Returns the error in a reply, or undefined if it has none. */

@@ -1,4 +1,5 @@
 import { signal } from "@preact/signals";
+import { NotNewError } from "../../../wasm/npm/src/decode.ts";
 import type { Store } from "../../../wasm/npm/src/store.ts";
 import { downloadBlob } from "../shared/download";
 import { reasonOf } from "./node";
@@ -19,9 +20,6 @@ const raisedRevisions = " Its revisions now follow those of the old data, so non
 const otherFileReason =
   "it didn’t come from this page’s Download button. If it’s from " +
   "“etcdctl snapshot save”, open it on your computer with “castaway restore”";
-
-/** The node gives this advice only after it has found the whole file intact. */
-const needsReplacing = (error: unknown) => reasonOf(error).includes("{ replace: true }");
 
 /** Downloads the store as a snapshot file, and loads such files. */
 export class Snapshots {
@@ -49,7 +47,7 @@ export class Snapshots {
       await this.#host.store().importSnapshot(file, { replace, exactCopy: !replace });
       this.#host.notice(`Loaded ${file.name}.${replace ? raisedRevisions : ""}`);
     } catch (error) {
-      if (needsReplacing(error)) this.offered.value = file;
+      if (error instanceof NotNewError) this.offered.value = file;
       else this.#host.notice(`${file.name} can’t be loaded: ${reasonOf(error)}.`);
     }
   }

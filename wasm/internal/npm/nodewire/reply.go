@@ -48,6 +48,8 @@ const (
 	Damaged
 	// Unavailable means that the node has stopped, can't start, or waits for its disk.
 	Unavailable
+	// NotNew means that an intact snapshot wasn't imported, because the store has been written to.
+	NotNew
 )
 
 // Error is an error of the node.
