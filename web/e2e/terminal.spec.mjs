@@ -131,6 +131,12 @@ test("a downloaded store loads elsewhere, and replaces data only with permission
   await run(page, "clear", "get mine --print-value-only");
   await expect(output(page).locator(".stdout")).toHaveText(["1"]);
 
+  // A temporary node shares nothing with the other tabs, so it neither sends nor gets a notice.
+  const scratch = await page.context().newPage();
+  await open(scratch, "terminal.html#run=help");
+  await load(scratch, snapshot);
+  await expect(output(scratch)).toContainText("Loaded my.snapshot.");
+
   await page.setViewportSize({ width: 360, height: 700 });
   await load(page, snapshot);
   await button(page, "Replace it").click();
@@ -142,6 +148,15 @@ test("a downloaded store loads elsewhere, and replaces data only with permission
   await expect(keys(second)).toHaveAccessibleName(raised);
   await expectFitsWidth(page);
   await screenshot(page, "terminal-loaded-360");
+
+  const notices = (tab) => output(tab).getByText("Another tab");
+  await expect(notices(second)).toHaveText(["Another tab has replaced the store with my.snapshot."]);
+  for (const tab of [page, scratch]) await expect(notices(tab)).toHaveCount(0);
+  await screenshot(second, "terminal-replaced");
+  await second.setViewportSize({ width: 360, height: 700 });
+  await expectFitsWidth(second);
+  await screenshot(second, "terminal-replaced-360");
+
   await page.reload();
   await expect(keys(page)).toHaveAccessibleName(raised);
 });

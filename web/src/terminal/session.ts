@@ -52,6 +52,7 @@ export class Session {
   readonly snapshots = new Snapshots({
     store: () => this.#store(),
     notice: (text) => this.#notice(text),
+    noticeElsewhere: (text) => this.#otherTabs?.postMessage(text),
   });
   /** The commands that were entered, oldest first. */
   readonly history: string[] = [];
@@ -61,6 +62,8 @@ export class Session {
   readonly #output = new Scrollback(maxLines);
   readonly #jobs = new Map<number, Omit<Job, "screen"> & { output: Scrollback }>();
   #running: { interpreter: Interpreter; node: Node } | undefined;
+  /** Carries notices between the tabs that share the saved store. A node in memory has none. */
+  #otherTabs: BroadcastChannel | undefined;
   /** Resolves once the first node is running or has failed. */
   #started: Promise<void> | undefined;
   /** Counts the calls of #open, so that the callbacks of earlier ones can be ignored. */
@@ -199,6 +202,7 @@ export class Session {
     ) {
       this.#running = { interpreter: interpreter.value, node: node.value };
       this.storage.value = node.value.storage;
+      if (node.value.storage.saved) this.#listenToOtherTabs();
       for (const command of this.#queued.splice(0)) this.#send(command);
       this.#refresh();
       return;
@@ -206,6 +210,11 @@ export class Session {
     if (interpreter.status === "fulfilled") interpreter.value.stop();
     if (node.status === "fulfilled") node.value.connection.close().catch(() => {});
     fail(results.find((result) => result.status === "rejected")?.reason);
+  }
+
+  #listenToOtherTabs(): void {
+    this.#otherTabs = new BroadcastChannel("castaway.terminal.notices");
+    this.#otherTabs.onmessage = ({ data }: MessageEvent<string>) => this.#notice(data);
   }
 
   /** Stops the interpreter and leaves the node. Jobs and variables end with them. */
@@ -217,6 +226,8 @@ export class Session {
       this.prompt.value = "$ ";
     }
     this.#running = undefined;
+    this.#otherTabs?.close();
+    this.#otherTabs = undefined;
     this.#jobs.clear();
     for (const resolve of this.#completions.splice(0)) resolve([]);
     this.storage.value = null;

@@ -8,6 +8,8 @@ interface Host {
   /** Returns the running node's store, or throws. */
   store(): Store;
   notice(text: string): void;
+  /** Shows a notice in the other tabs that share the store. */
+  noticeElsewhere(text: string): void;
 }
 
 const fileName = "castaway.snapshot";
@@ -46,6 +48,7 @@ export class Snapshots {
       if ((await file.slice(0, signature.length).text()) !== signature) throw new Error(otherFileReason);
       await this.#host.store().importSnapshot(file, { replace, exactCopy: !replace });
       this.#host.notice(`Loaded ${file.name}.${replace ? raisedRevisions : ""}`);
+      this.#host.noticeElsewhere(`Another tab has replaced the store with ${file.name}.`);
     } catch (error) {
       if (error instanceof NotNewError) this.offered.value = file;
       else this.#host.notice(`${file.name} can’t be loaded: ${reasonOf(error)}.`);
