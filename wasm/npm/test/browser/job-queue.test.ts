@@ -2,8 +2,9 @@
 import { execFileSync } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
-import type { Browser, Page } from "puppeteer-core";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import type { Browser, BrowserContext, Dialog, Page } from "puppeteer-core";
+import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
+import manifest from "../../../../examples/job-queue/package.json" with { type: "json" };
 import { repository } from "../install.ts";
 import { crash, isFirefox, launch, ownsStore } from "./browser.ts";
 import { Project, type Site } from "./project.ts";
@@ -41,10 +42,23 @@ async function started(page: Page): Promise<Page> {
   return page;
 }
 
-async function newTab(): Promise<Page> {
-  const page = await browser.newPage();
-  await page.goto(`http://127.0.0.1:${site.port}`);
+/** Returns a browser context without any jobs, which lasts until the end of the test. */
+async function newContext(): Promise<BrowserContext> {
+  const context = await browser.createBrowserContext();
+  onTestFinished(() => context.close());
+  return context;
+}
+
+async function visit(context: Browser | BrowserContext, { port } = site): Promise<Page> {
+  const page = await context.newPage();
+  await page.goto(`http://127.0.0.1:${port}`);
   return started(page);
+}
+
+const newTab = () => visit(browser);
+
+async function expectStatus(page: Page, status: string): Promise<void> {
+  await expect.poll(() => texts(page, "[role=status]")).toEqual([status]);
 }
 
 function submit(page: Page, jobs: string[]): Promise<void> {
@@ -71,6 +85,91 @@ async function download(page: Page): Promise<string> {
   writeFileSync(file, Uint8Array.from(bytes));
   return file;
 }
+
+/** Picks a file to restore, answers the page's question, and returns that question. */
+async function restore(page: Page, file: string, answer: "accept" | "dismiss"): Promise<string> {
+  const asked = new Promise<Dialog>((resolve) => page.once("dialog", resolve));
+  const answered = asked.then((dialog) => dialog[answer]());
+  await (await page.$("input[type=file]"))?.uploadFile(file);
+  await answered;
+  return (await asked).message();
+}
+
+async function finish(page: Page, job: string, expected: string[]): Promise<void> {
+  await submit(page, [job]);
+  await expect.poll(() => texts(page, "#done li")).toEqual(expected);
+}
+
+test("Restore asks first, and the worker carries on afterwards", async () => {
+  const page = await visit(await newContext());
+  const empty = await download(page);
+  await finish(page, "a", ["A (number 1)"]);
+
+  expect(await restore(page, empty, "dismiss")).toBe("Replace all jobs with those in jobs.snapshot?");
+  await finish(page, "b", ["A (number 1)", "B (number 2)"]);
+
+  await restore(page, empty, "accept");
+  await expectStatus(page, "Restored jobs.snapshot.");
+  await finish(page, "c", ["C (number 1)"]);
+});
+
+test("errors are explained in the app's own words", async () => {
+  const page = await visit(await newContext());
+  const advice = "It's too large, damaged, or not meant for this app.";
+  await restore(page, path.join(example, "index.html"), "accept");
+  await expectStatus(page, `We couldn't restore index.html. ${advice}`);
+
+  const huge = "x".repeat(2 << 20);
+  await page.$eval("input", (input) => input.style.setProperty("display", "none")); // its layout would be slow
+  await submit(page, [huge]);
+  await expectStatus(page, `We couldn't add the job. ${advice}`);
+  expect(await page.$eval("input", (input) => input.value.length)).toBe(huge.length);
+});
+
+const unavailable = "If this continues, close this app's other tabs and reload.";
+
+test("a failed open is retried, and finds the saved jobs", async () => {
+  const page = await visit(await newContext());
+  await finish(page, "a", ["A (number 1)"]);
+
+  await page.evaluateOnNewDocument("window.realFetch = fetch; fetch = () => Promise.reject(new TypeError())");
+  await page.reload();
+  await expectStatus(page, `We couldn't open your jobs. ${unavailable}`);
+
+  await page.evaluate("void (fetch = realFetch)");
+  await finish(await started(page), "b", ["A (number 1)", "B (number 2)"]);
+});
+
+test("the page says so when its store has ended", async () => {
+  const page = await visit(await newContext());
+  // This is how destroy ends a store in other tabs.
+  await page.evaluate(() => navigator.locks.request("castaway/jobs/open", { steal: true }, () => {}));
+  await expectStatus(page, `We couldn't read your jobs. ${unavailable}`);
+});
+
+test("one reload brings an update to all tabs", { timeout: 3 * stepTimeout }, async () => {
+  const tools = Object.entries(manifest.devDependencies).map(([name, version]) => `${name}@${version}`);
+  const app = new Project(new URL(`file://${example}`), tools);
+  onTestFinished(() => app.remove());
+  const build = () => execFileSync("npx", ["--no", "vite", "build"], { cwd: app.root, stdio: "pipe" });
+  build();
+  const server = await app.preview();
+  onTestFinished(() => server.close());
+
+  // The first tab installs the service worker, and the second one is loaded from it.
+  const context = await newContext();
+  const first = await visit(context, server);
+  await expect.poll(() => first.evaluate(() => navigator.serviceWorker.controller?.state)).toBe("activated");
+  await finish(first, "a", ["A (number 1)"]);
+  const second = await visit(context, server);
+
+  const index = path.join(app.root, "index.html");
+  writeFileSync(index, readFileSync(index, "utf8").replace("<h1>", "<h1>New "));
+  build();
+  await second.evaluate(() => void setTimeout(() => location.reload()));
+  for (const tab of [first, second]) await expect.poll(() => texts(tab, "h1")).toEqual(["New Job queue"]);
+  await finish(await started(first), "b", ["A (number 1)", "B (number 2)"]);
+});
 
 const rounds = Number(process.env.RUNS ?? 1);
 
@@ -125,8 +224,8 @@ test("three tabs finish each job once", { timeout: (1 + rounds) * 3 * stepTimeou
       const [file, saved] = [await download(owner), [...jobs]];
       await add(other);
       await expectFinished();
-      await (await other.$("input[type=file]"))?.uploadFile(file);
-      await expect.poll(() => texts(other, "[role=status]")).toEqual(["Restored jobs.snapshot."]);
+      await restore(other, file, "accept");
+      await expectStatus(other, "Restored jobs.snapshot.");
       jobs = saved;
     },
   };
