@@ -54,8 +54,8 @@ func withoutLocks(events []kv.Event) []kv.Event {
 	})
 }
 
-// lockLeases returns the leases of all who hold or await a lock. Their keys end with the ID of their lease, unlike those
-// that a program may have put under the same prefix.
+// lockLeases returns the leases of all who hold or await a lock. Their keys end with the ID of their lease, unlike
+// those that a program may have put under the same prefix.
 func lockLeases(state *machine.Machine) (ids []kv.LeaseID) {
 	found, _ := state.Store().Range(kv.RangeRequest{Span: kv.Prefix(lockPrefix)}) // the current revision is readable
 	for _, pair := range found.KVs {

@@ -30,7 +30,8 @@ func decodeOptions(encoded []byte) core.Config {
 	c.Flag(&config.Compaction.KeepAll)
 	c.Flag(&config.Compaction.Recent)
 	freesLocks := false
-	if c.Flag(&freesLocks); freesLocks {
+	c.Flag(&freesLocks)
+	if freesLocks {
 		config.AbandonedLeases = lockLeases
 	}
 	if err := c.End(); err != nil {

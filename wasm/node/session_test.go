@@ -137,6 +137,25 @@ func TestQuietWatchHearsOfProgressBeforeACompaction(t *testing.T) {
 	}
 }
 
+// A client resumes after the revision of a response without events, so that mustn't pass those that it has yet to get.
+func TestWatchOfOldEventsSkipsOnlyLocks(t *testing.T) {
+	h := newTestHost(t)
+	const numLocks = 2000 // more than fit in one response
+	for i := range numLocks {
+		h.request(1, kv.PutRequest{Key: lockPrefix + strconv.Itoa(i)})
+	}
+	h.request(1, kv.PutRequest{Key: "data"})
+	h.settle()
+
+	h.call(2, nodewire.Call{Kind: nodewire.Watch, Watch: watch.CreateRequest{Span: kv.Prefix(""), Start: 1}})
+	h.settle()
+	responses := h.replies[2][1:]
+	first, last := responses[0].Watch, responses[len(responses)-1].Watch
+	if len(first.Events) > 0 || first.Revision >= last.Revision || len(last.Events) != 1 {
+		t.Errorf("the first response is %v, and the last %v", first, last)
+	}
+}
+
 func TestRefusalsAndClose(t *testing.T) {
 	h := newTestHost(t)
 	h.receive(1, []byte{0xff})

@@ -3,6 +3,7 @@ import { isWatchResponse } from "./decode.ts";
 import { CANCEL, type Call, encode, NEXT } from "./encode.ts";
 import { realEnvironment } from "./environment.ts";
 import { OutcomeUnknownError, UnavailableError } from "./errors.ts";
+import { sleep } from "./waits.ts";
 
 /** Receives the replies to a watch. */
 export interface Subscriber {
@@ -31,6 +32,9 @@ const HOLD_MS = 5 * 60_000;
 /** How long the node keeps the revision of a read that might be part of a loop, as `shortHold` there. */
 const SHORT_HOLD_MS = 5000;
 
+/** How long `close` waits for locks to be released. Their functions may hang, or may be waiting for `close`. */
+const CLOSE_GRACE_MS = 1000;
+
 /** Matches replies with calls, and decides what becomes of a call whose reply is lost. */
 export class Client {
   #connection!: Connection;
@@ -44,6 +48,10 @@ export class Client {
   readonly #end = new AbortController();
   /** Aborted once the client is closed or has failed, with the error for new calls. */
   readonly ended = this.#end.signal;
+  readonly #disconnect = new AbortController();
+  /** Aborted with the same error once no reply can arrive any more. */
+  readonly disconnected = this.#disconnect.signal;
+  readonly #delaysOfClose = new Set<Promise<unknown>>();
   /** What has ended the client, unless that was `close`. */
   failure: Error | undefined;
   #closed: Promise<void> | undefined;
@@ -58,6 +66,7 @@ export class Client {
       stall: (error) => client.#abandonCalls(error),
       fail: (error) => {
         client.failure = error;
+        client.#disconnect.abort(error);
         client.#end.abort(error);
         client.#abandonCalls(error);
         client.#endWatches(error);
@@ -72,13 +81,28 @@ export class Client {
     const reply = new Promise<Uint8Array>((resolve, reject) => {
       throwIfAborted(signal);
       throwIfAborted(this.ended);
-      const id = this.#newId();
+      const id = this.#send({ bytes, isRepeatable, resolve, reject });
       abort = () => this.#abandon(id, signal?.reason);
       signal?.addEventListener("abort", abort);
-      this.#calls.set(id, { bytes, isRepeatable, resolve, reject });
-      this.#connection.send(id, bytes);
     });
     return signal ? reply.finally(() => signal.removeEventListener("abort", abort)) : reply;
+  }
+
+  /**
+   * Sends a call that is harmless to repeat and must not get lost, even if the client is closed. It only waits for the
+   * first attempt, and never throws.
+   */
+  async cleanUp({ bytes }: Call): Promise<void> {
+    if (this.disconnected.aborted) return this.#connection.sendAfterClose?.(bytes);
+    await new Promise((resolve, reject) => this.#send({ bytes, isRepeatable: true, resolve, reject })).catch(
+      () => void this.cleanUp({ bytes, isRepeatable: true }),
+    );
+  }
+
+  /** Keeps the connection open for `cleanUp` until `work` has settled, or for CLOSE_GRACE_MS after `close`. */
+  delayClose<Result>(work: Promise<Result>): Promise<Result> {
+    this.#delaysOfClose.add(work);
+    return work.finally(() => this.#delaysOfClose.delete(work));
   }
 
   /** Starts a watch. It throws if the client is closed. */
@@ -118,15 +142,33 @@ export class Client {
   /** Refuses new calls, waits for the pending ones, ends all watches, and closes the connection. A failure rejects it. */
   close(): Promise<void> {
     this.#end.abort(new UnavailableError("the store is closed"));
-    this.#closed ??= new Promise<void>((resolve) => {
+    this.#closed ??= this.#closeWhenIdle();
+    return this.#closed;
+  }
+
+  async #closeWhenIdle(): Promise<void> {
+    if (this.#delaysOfClose.size > 0) {
+      const settled = new AbortController();
+      void Promise.allSettled(this.#delaysOfClose).then(() => settled.abort());
+      await sleep(CLOSE_GRACE_MS, [settled.signal, this.disconnected]);
+    }
+    await new Promise<void>((resolve) => {
       this.#onIdle = resolve;
       if (this.#calls.size === 0) resolve();
-    }).then(async () => {
-      this.#endWatches();
-      await this.#connection.close();
-      if (this.failure) throw this.failure;
     });
-    return this.#closed;
+
+    this.#disconnect.abort(this.ended.reason);
+    this.#endWatches();
+    await this.#connection.close();
+    if (this.failure) throw this.failure;
+  }
+
+  /** Returns the ID of the call. */
+  #send(call: PendingCall): number {
+    const id = this.#newId();
+    this.#calls.set(id, call);
+    this.#connection.send(id, call.bytes);
+    return id;
   }
 
   #newId(): number {

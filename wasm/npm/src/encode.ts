@@ -224,6 +224,22 @@ export function toSpan(keys: Keys): Span {
   return [start.length > 0 ? start : NUL, end];
 }
 
+/** Like toSpan, for a method that doesn't take a single key. */
+export function toRange(method: string, keys: Keys): Span {
+  if (typeof keys === "string" || ArrayBuffer.isView(keys)) {
+    throw new TypeError(`${method}: expected {prefix} or {start, end}; for one key, use get`);
+  }
+  return toSpan(keys);
+}
+
+/** Checks and copies a range that is needed after the call returns. */
+export function copyRange(method: string, keys: Exclude<Keys, Data>): Exclude<Keys, Data> {
+  toRange(method, keys);
+  return Object.fromEntries(
+    Object.entries(keys).map(([name, key]) => [name, key && copyBytes(name, key)]),
+  ) as never;
+}
+
 /** Copies a span that is needed after the call returns, because the caller may reuse its buffers. */
 export function copySpan([key, end]: Span): Span {
   return [Uint8Array.from(key), Uint8Array.from(end)];

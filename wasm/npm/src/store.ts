@@ -7,12 +7,13 @@ import {
   type Call,
   checkFields,
   checkLeaseOptions,
-  copyBytes,
+  copyRange,
   copySpan,
   encode,
   invalidArgument,
   LIST_OPTIONS,
   type Span,
+  toRange,
   toSpan,
 } from "./encode.ts";
 import { Lease } from "./lease.ts";
@@ -116,7 +117,7 @@ export class Store<T extends Data = string> {
     return this.#read(call, reply).firstOfRange();
   }
 
-  /** Returns the keys and values in a range, all from the same revision. By default, it returns every key. */
+  /** Returns the keys and values in a range, all from the same revision. By default, it returns every key but those of locks. */
   async list(
     keys: Exclude<Keys, Data> = { prefix: "" },
     options: ListOptions & CallOptions = {},
@@ -221,9 +222,9 @@ export class Store<T extends Data = string> {
   }
 
   /**
-   * Runs `work` as a serializable transaction, and returns its result. If another writer changes a key that `work` has
-   * read, its writes are discarded and it runs again, so it shouldn't have other effects. If it throws, nothing is
-   * written. It can read up to 128 keys (a fence counts as one), and write as many.
+   * Runs `work` as a serializable transaction, and returns its result. If another writer changes what `work` has read
+   * through `tx`, its writes are discarded and it runs again, so it shouldn't have other effects. If it throws, nothing
+   * is written. It can write up to 128 keys, and read as many, where a fence and each range count as one more.
    *
    * The writes are never applied twice. If a lost response leaves it open whether they were applied once, the call
    * throws OutcomeUnknownError.
@@ -260,17 +261,25 @@ export class Store<T extends Data = string> {
    * same lock again waits for itself.
    *
    * A holder can lose the lock at any moment, for example while its tab is frozen. It should stop once its `signal` is
-   * aborted, and write with `transact`, `update`, or `txn` and its `fence`, since it might notice too late.
+   * aborted, and write with `transact`, `update`, or `txn` and its `fence`, since it might notice too late. If it has
+   * lost the lock, the call throws LockLostError, unless `work` throws an error of its own. Its earlier writes stand.
    *
    * @example
    * await store.lock("report", { ttl: 10 }, ({ fence }) => store.update("report", writeReport, { fence }));
    */
   lock<Result>(
     name: string,
-    options: LockOptions,
+    options: LockOptions & { ifAvailable?: false | undefined },
     work: (lock: Lock) => Result | Promise<Result>,
-  ): Promise<Result> {
-    return lock(this.bytes.#handle(), name, options, work);
+  ): Promise<Result>;
+  /** With `ifAvailable`, it returns undefined without running `work` if anybody holds or awaits the lock. */
+  lock<Result>(
+    name: string,
+    options: LockOptions & { ifAvailable?: boolean | undefined },
+    work: (lock: Lock) => Result | Promise<Result>,
+  ): Promise<Result | undefined>;
+  lock<Result>(name: string, options: LockOptions, work: (lock: Lock) => Result | Promise<Result>) {
+    return this.#client.delayClose(lock(this.bytes.#handle(), name, options, work));
   }
 
   /**
@@ -284,10 +293,9 @@ export class Store<T extends Data = string> {
   live(keys: Exclude<Keys, Data>, options: CallOptions = {}): AsyncGenerator<KeyValue<T>[], void, undefined> {
     try {
       checkFields("options", options, ["signal"]);
-      toRange("live", keys);
+      const range = copyRange("live", keys);
       throwIfAborted(this.#client.ended);
-      const copies = Object.entries(keys).map(([name, key]) => [name, key && copyBytes(name, key)]);
-      return live(this.#handle(), Object.fromEntries(copies), options.signal);
+      return live(this.#handle(), range, options.signal);
     } catch (error) {
       return rejectNext(error);
     }
@@ -374,6 +382,9 @@ export class Store<T extends Data = string> {
    * sent its write yet will fail. Watches end between revisions and might miss the latest ones. If the store had already failed,
    * `close` still releases it but throws the cause of the failure.
    *
+   * The `signal` of each lock is aborted, and the lock is released once its function has returned. `close` waits up to a
+   * second for that.
+   *
    * Other callers of `open` can keep using the same store. You won't lose data if your program exits without calling
    * `close`.
    */
@@ -420,13 +431,6 @@ export class Store<T extends Data = string> {
     if (!call.isRepeatable) this.#persistence?.afterWrite?.();
     return new Reader(reply, decode);
   }
-}
-
-function toRange(method: string, keys: Keys): Span {
-  if (typeof keys === "string" || ArrayBuffer.isView(keys)) {
-    throw new TypeError(`${method}: expected {prefix} or {start, end}; for one key, use get`);
-  }
-  return toSpan(keys);
 }
 
 // instanceof would fail for a Blob of another realm.

@@ -5,21 +5,23 @@ import { realEnvironment } from "./environment.ts";
 const queues = new Map<string, Promise<unknown>>();
 
 export interface Turn {
-  /** Resolves when all earlier turns in the queue have ended. It is undefined if there are none. */
+  /** Resolves when all earlier turns in its queues have ended. It is undefined if there are none. */
   begun: Promise<unknown> | undefined;
   /** Ends the turn, or gives it up before it has begun. It may be called several times. */
   end(): void;
 }
 
-/** Joins the queue with the given name. */
-export function takeTurn(name: string): Turn {
-  const begun = queues.get(name);
+/** Joins the queues with the given names. That happens in one step, so no two turns can wait for each other. */
+export function takeTurn(names: string[]): Turn {
+  const earlier = names.flatMap((name) => queues.get(name) ?? []);
+  const begun = earlier.length > 0 ? Promise.all(earlier) : undefined;
   const ended = deferred<void>();
+
   // The next turn also waits for the earlier ones, because this one may be given up before it has begun.
   const last: Promise<unknown> = Promise.all([begun, ended.promise]).then(() => {
-    if (queues.get(name) === last) queues.delete(name); // nobody has joined since
+    for (const name of names) if (queues.get(name) === last) queues.delete(name); // nobody has joined since
   });
-  queues.set(name, last);
+  for (const name of names) queues.set(name, last);
   return { begun, end: () => ended.resolve() };
 }
 

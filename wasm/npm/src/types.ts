@@ -1,7 +1,10 @@
 /** A key or a value. A string is stored as UTF-8. */
 export type Data = string | Uint8Array;
 
-/** One key, all keys with a prefix, or the keys from `start` up to but excluding `end`, in byte order. */
+/**
+ * One key, all keys with a prefix, or the keys from `start` up to but excluding `end`, in byte order. A range skips the
+ * keys of locks, which are under "castaway/lock/", unless it starts there.
+ */
 export type Keys =
   | Data
   | { prefix: Data; start?: never; end?: never }
@@ -108,6 +111,11 @@ export interface UpdateOptions extends TransactOptions {
 export interface Tx<T extends Data = string> {
   /** Returns a key's value, or undefined if it doesn't exist. It sees one revision, plus the attempt's own writes. */
   get(key: Data): Promise<T | undefined>;
+  /**
+   * Returns the keys and values in a range, in ascending order and as `get` would see them. The transaction runs again
+   * if another writer adds, changes, or deletes a key in the range.
+   */
+  list(keys?: Exclude<Keys, Data>): Promise<{ kvs: { key: T; value: T }[]; count: number }>;
   /** Creates a key or replaces its value when the transaction commits. */
   put(key: Data, value: Data, options?: PutOptions): void;
   /** Deletes a key when the transaction commits. */
@@ -122,7 +130,10 @@ export interface LockOptions extends CallOptions {
 
 /** What `store.lock` gives its holder. */
 export interface Lock {
-  /** Is aborted with a LockLostError if the lock is lost, or with the reason of the `signal` option. */
+  /**
+   * Is aborted when the holder should stop: with LockLostError if the lock is lost, with UnavailableError if the store
+   * is being closed, or with the reason of the `signal` option. A normal release doesn't abort it.
+   */
   signal: AbortSignal;
   /** Pass this as the `fence` option of `transact` or `update`, or as a comparison in `txn`. */
   fence: Fence;

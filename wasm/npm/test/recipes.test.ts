@@ -1,27 +1,35 @@
-import { describe, expect, test } from "vitest";
+// Examples of the recipes. test/model checks their promises with random programs, lost messages, and a fake clock.
+import fs from "node:fs";
+import { tmpdir } from "node:os";
+import path from "node:path";
+import { describe, expect, onTestFinished, test } from "vitest";
 import { deferred } from "../src/deferred.ts";
 import * as castaway from "../src/node/index.ts";
-import { type Connect, type Loss, lossyNode, withEveryLoss } from "./lossy.ts";
 
-const { LockLostError, OutcomeUnknownError } = castaway;
+const { LockLostError, UnavailableError } = castaway;
 type Store = castaway.Store;
 
-async function twoTabs(): Promise<[Store, Store]> {
-  const connect = await lossyNode();
-  return [await connect(), await connect()];
+async function twoHandles(): Promise<[Store, Store]> {
+  const dir = fs.mkdtempSync(path.join(tmpdir(), "castaway-recipes-"));
+  const handles = [
+    await castaway.open(dir, { noSync: true }),
+    await castaway.open(dir, { noSync: true }),
+  ] as const;
+  onTestFinished(async () => {
+    for (const db of handles) await db.close();
+    fs.rmSync(dir, { recursive: true });
+  });
+  return [...handles];
 }
 
 const plusOne = (n = "0") => String(Number(n) + 1);
-const format = (kvs: castaway.KeyValue[]) => kvs.map(({ key, value }) => `${key}=${value}`).join(" ");
+const format = (kvs: { key: string; value: string }[]) =>
+  kvs.map(({ key, value }) => `${key}=${value}`).join(" ");
 const contents = async (db: Store) => format((await db.list()).kvs);
-const aborted = (signal: AbortSignal) =>
-  new Promise((resolve) => (signal.aborted ? resolve(0) : signal.addEventListener("abort", resolve))).then(
-    () => signal.reason,
-  );
 
 describe("importSnapshot with replace", () => {
   test("keeps the history, and reuses no revision of another store", async () => {
-    const [db, other] = await twoTabs();
+    const [db, other] = await twoHandles();
     await using source = await castaway.open();
     for (const value of ["first", "theirs"]) await source.put("k", value);
     for (const value of ["1", "ours"]) await db.put("k", value);
@@ -41,7 +49,7 @@ describe("importSnapshot with replace", () => {
   });
 
   test("a file that is damaged anywhere changes nothing", async () => {
-    const [db] = await twoTabs();
+    const [db] = await twoHandles();
     await db.put("k", "saved");
     const backup = await db.exportSnapshot();
     await db.put("k", "current");
@@ -67,47 +75,8 @@ describe("importSnapshot with replace", () => {
 });
 
 describe("live", () => {
-  type Live = (db: Store) => AsyncIterable<castaway.KeyValue[]>;
-
-  /** The two keys always change together, and the reader must arrive at their last value. */
-  const trial = (live: Live) => async (connect: Connect, loss: Loss) => {
-    const [db, writer] = [await connect(loss), await connect()];
-    let n = 0;
-    const write = () => writer.txn({ success: ["a", "b"].map((put) => ({ put, value: String(n) })) });
-    await write();
-    loss.meanwhile = async () => {
-      await write();
-      await writer.compact((await write()).revision);
-    };
-
-    for await (const kvs of live(db)) {
-      const value = kvs[0]?.value;
-      expect(format(kvs)).toBe(`a=${value} b=${value}`);
-      if (value === "3") return;
-      if (Number(value) < n) continue;
-      n++;
-      await write();
-    }
-    expect.fail("the loop has ended");
-  };
-
-  test("survives a loss at every request", () => withEveryLoss(trial((db) => db.live({ prefix: "" }))));
-
-  test("a list followed by a watch fails that test", async () => {
-    async function* naive(db: Store) {
-      const { kvs, revision } = await db.list();
-      const copy = new Map(kvs.map((kv) => [kv.key, kv]));
-      yield kvs;
-      for await (const event of db.watch({ prefix: "" }, { from: revision + 1 })) {
-        copy.set(event.key, event);
-        if (event.endsRevision) yield [...copy.values()];
-      }
-    }
-    await expect(withEveryLoss(trial(naive))).rejects.toThrow("CompactedError");
-  });
-
   test("a slow reader gets the newest list, also after a restore", async () => {
-    const [db, other] = await twoTabs();
+    const [db, other] = await twoHandles();
     const lists = db.live({ prefix: "job/" });
     const next = async () => format((await lists.next()).value ?? []);
     expect(await next()).toBe("");
@@ -125,7 +94,7 @@ describe("live", () => {
   });
 
   test("ends with return, its signal, or the store, while it waits or in between", async () => {
-    const [db] = await twoTabs();
+    const [db] = await twoHandles();
     const abort = new AbortController();
     const all = [undefined, abort.signal, undefined, undefined].map((signal) =>
       db.live({ prefix: "" }, { signal }),
@@ -144,86 +113,8 @@ describe("live", () => {
 });
 
 describe("transact", () => {
-  type Increment = (db: Store) => Promise<unknown>;
-  const increment: Increment = (db) => db.transact(async (tx) => tx.put("n", plusOne(await tx.get("n"))));
-
-  /** A rival makes the very same change during the loss, or takes the key away. Success must mean exactly once. */
-  const trial = (increment: Increment, rivalAction: string, outcomes: string[] = []) => {
-    return async (connect: Connect, loss: Loss) => {
-      const [db, rival] = [await connect(loss), await connect()];
-      let others = 0;
-      if (rivalAction !== "takes") await rival.put("n", "0");
-      loss.meanwhile = async () => {
-        if (rivalAction === "increments") await rival.update("n", plusOne).then(() => others++);
-        if (rivalAction === "takes") others -= (await rival.delete("n")).deleted;
-      };
-
-      const outcome = await increment(db).then(
-        () => "success",
-        (error) => error.name,
-      );
-      loss.deliver?.();
-      await rival.put("fence", "");
-      const applied = Number((await rival.get("n"))?.value ?? 0) - others;
-      const allowed = { success: [1], OutcomeUnknownError: [0, 1], UnavailableError: [0] }[outcome as string];
-      expect(allowed, `${outcome} after ${applied} changes`).toContain(applied);
-      if (outcome !== "success") outcomes.push(`${loss.kind} ${loss.at}: ${outcome}`);
-    };
-  };
-
-  test.for([
-    ["transact", increment],
-    ["update", (db) => db.update("n", plusOne)],
-  ] as [string, Increment][])(
-    "%s applies a change once, or says that it can't tell",
-    async ([, increment]) => {
-      await withEveryLoss(trial(increment, "increments"));
-      await withEveryLoss(trial(increment, "takes"));
-      const failures: string[] = [];
-      await withEveryLoss(trial(increment, "waits", failures));
-      expect(failures).toEqual(["reply 1: OutcomeUnknownError", "late 0: UnavailableError"]);
-    },
-  );
-
-  test("naive versions fail that test", async () => {
-    const ifUnknown = (then: Increment) => (db: Store) =>
-      increment(db).catch((error) =>
-        error instanceof OutcomeUnknownError ? then(db) : Promise.reject(error),
-      );
-    const readBack: Increment = async (db) => (await db.get("n"))?.value === "1" || increment(db);
-    await expect(withEveryLoss(trial(ifUnknown(increment), "waits"))).rejects.toThrow("success after 2");
-    await expect(withEveryLoss(trial(ifUnknown(readBack), "increments"))).rejects.toThrow("success after 0");
-  });
-
-  test("concurrent transfers see one revision and lose nothing", async () => {
-    const tabs = await twoTabs();
-    for (const key of "abc") await tabs[0].put(key, "100");
-    let attempts = 0;
-    const transfer = (_: unknown, i: number) =>
-      tabs[i % 2]?.transact(async (tx) => {
-        attempts++;
-        const keys = [..."abcabc".slice(i % 3, (i % 3) + 3)] as [string, string, string];
-        const values = [];
-        for (const key of keys) values.push(Number(await tx.get(key)));
-        expect(values.reduce((a, b) => a + b)).toBe(300);
-        tx.put(keys[0], String(Number(values[0]) - 1));
-        tx.put(keys[1], plusOne(await tx.get(keys[1])));
-      });
-    await Promise.all(Array.from({ length: 301 }, transfer));
-    expect(await contents(tabs[0])).toBe("a=99 b=101 c=100");
-    expect(attempts).toBeLessThan(3000);
-  });
-
-  test("two transactions that write different keys can't both rely on the other's absence", async () => {
-    const [db] = await twoTabs();
-    const claim = (mine: string, theirs: string) =>
-      db.transact(async (tx) => (await tx.get(theirs)) ?? tx.put(mine, "x"));
-    await Promise.all([claim("a", "b"), claim("b", "a")]);
-    expect(await contents(db)).toBe("a=x");
-  });
-
   test("starts again after a restore, even if the function swallows errors", async () => {
-    const [db, other] = await twoTabs();
+    const [db, other] = await twoHandles();
     await other.txn({ success: ["a", "b"].map((put) => ({ put, value: "saved" })) });
     let backup: Uint8Array | undefined = await other.exportSnapshot();
     await other.put("a", "lost");
@@ -236,8 +127,35 @@ describe("transact", () => {
     expect(result).toEqual(["saved", "saved"]);
   });
 
+  test("a list includes the writes so far, in the order of their bytes", async () => {
+    const [db] = await twoHandles();
+    for (const key of ["a", "k/1", "k/2", "k/\uffff"]) await db.put(key, "old");
+    const listed = await db.transact(async (tx) => {
+      for (const key of ["k", "k/2", "k/😀", "k/0", "k0"]) tx.put(key, "new");
+      tx.delete("k/1");
+      return [await tx.list({ prefix: "k/" }), await tx.list()];
+    });
+    expect(listed).toEqual(
+      [await db.list({ prefix: "k/" }), await db.list()].map(({ kvs, count }) => ({
+        kvs: kvs.map(({ key, value }) => ({ key, value })),
+        count,
+      })),
+    );
+    // @ts-expect-error: it has no options
+    await expect(db.transact((tx) => tx.list({ prefix: "" }, { limit: 1 }))).rejects.toThrow(TypeError);
+  });
+
+  test("only a transaction that writes has a limit on the keys that it lists", async () => {
+    const [db] = await twoHandles();
+    const fill = async (tx: castaway.Tx) => tx.put(`k/${(await tx.list({ prefix: "k/" })).count}`, "");
+    await db.txn({ success: Array.from({ length: 127 }, (_, i) => ({ put: `k/${i}`, value: "" })) });
+    await db.transact(fill);
+    await expect(db.transact(fill)).rejects.toThrow(castaway.InvalidRequestError);
+    expect((await db.transact((tx) => tx.list())).count).toBe(128);
+  });
+
   test("reads its own writes, and writes nothing after an error or after its end", async () => {
-    const [db] = await twoTabs();
+    const [db] = await twoHandles();
     await db.put("gone", "x");
     const ended = await db.transact(async (tx) => {
       tx.put("k", "first");
@@ -256,151 +174,105 @@ describe("transact", () => {
 });
 
 describe("lock", () => {
-  type Lock = (db: Store, work: (lock: { fence: castaway.Fence }) => Promise<unknown>) => Promise<unknown>;
-  const lock: Lock = (db, work) => db.lock("l", { ttl: 600 }, work);
+  const ttl = 600;
+  const queue = async (db: Store) => (await db.list({ prefix: "castaway/lock/" })).kvs;
 
-  /** The client waits for a rival, gets the lock once, and fails. That must leave nothing behind. */
-  const trial = (lock: Lock) => async (connect: Connect, loss: Loss) => {
-    const [db, rival] = [await connect(loss), await connect()];
-    const steps: string[] = [];
-    let waiting: Promise<unknown> | undefined;
-    await lock(rival, async () => {
-      waiting = lock(db, async ({ fence }) => {
-        steps.push(`holds: ${(await rival.txn({ compare: [fence] })).succeeded}`);
-        throw new Error("the work fails");
-      }).catch((error) => steps.push(error.message));
-      for (let i = 0; i < 20; i++) await rival.put("n", "");
-      steps.push("rival");
+  test("the name of one lock may begin with that of another", async () => {
+    const [db] = await twoHandles();
+    expect(await db.lock("a/b", { ttl }, () => db.lock("a", { ttl }, () => "both"))).toBe("both");
+    expect(await db.leases()).toEqual([]);
+  });
+
+  test("no range sees a lock unless it starts among them", async () => {
+    const [db] = await twoHandles();
+    const all = { prefix: "" };
+    await db.lock("l", { ttl }, async () => {
+      const reset = { success: [{ delete: all }, { put: "a", value: "new" }, { get: all }] };
+      const result = await db.txn({ ...reset, compare: [{ key: all, createRevision: 0 }] });
+      expect(result.responses).toMatchObject([{ deleted: 0 }, {}, { count: 1 }]);
+      expect((await db.txn({ compare: [{ key: all, value: "new" }] })).succeeded).toBe(true);
+
+      await db.put("z", "last");
+      const iterated = [];
+      for await (const pair of db.iterate()) iterated.push(pair);
+      expect(format(iterated)).toBe("a=new z=last");
+      expect((await db.list({ prefix: "castaway/" })).count).toBe(0);
+      expect((await db.list({ start: "castaway/lock/" })).count).toBe(2);
     });
-
-    await waiting;
-    loss.deliver?.();
-    await rival.delete("n");
-    expect([...steps, await contents(rival)]).toEqual(["rival", "holds: true", "the work fails", ""]);
-  };
-
-  test("survives a loss at every request", () => withEveryLoss(trial(lock)));
-
-  test("a key with a lease fails that test", async () => {
-    const naive: Lock = async (db, work) => {
-      const lease = await db.lease(600).catch(() => db.lease(600));
-      for (;;) {
-        const create = {
-          compare: [{ key: "l", createRevision: 0 }],
-          success: [{ put: "l", value: "", lease: lease.id }],
-        };
-        const { succeeded, revision } = await db.txn(create);
-        if (succeeded) return work({ fence: { key: "l", createRevision: revision } }).finally(lease.revoke);
-        for await (const _ of db.watch("l", { from: revision + 1 })) break;
-      }
-    };
-    await expect(withEveryLoss(trial(naive))).rejects.toThrow(/"request" at call [1-9]/);
   });
 
-  test("has one holder at a time, with rising tokens, and tabs take turns", async () => {
-    const tabs = await twoTabs();
-    const [tokens, order]: [number[], number[]] = [[], []];
-    const hold = (tab: number) =>
-      tabs[tab]?.lock("a/b", { ttl: 600 }, async ({ fence }) => {
-        const n = (await tabs[0].get("n"))?.value;
-        await tabs[0].lock("a", { ttl: 600 }, () => tabs[0].put("n", plusOne(n)));
-        tokens.push(fence.createRevision);
-        order.push(tab);
-      });
-    await Promise.all(Array.from({ length: 100 }, (_, i) => hold(Number(i >= 50))));
-    expect(await contents(tabs[0])).toBe("n=100");
-    expect(tokens).toEqual([...new Set(tokens)].sort((a, b) => a - b));
-    expect(order.join("")).toBe("01".repeat(50));
-    expect(await tabs[0].leases()).toEqual([]);
+  test.for(["lease", "key"])("a holder whose %s is taken away is told", async (what) => {
+    const [db, other] = await twoHandles();
+    const holding = db.lock("l", { ttl }, async ({ fence }) => {
+      await db.put("earlier", "stands");
+      await (what === "key" ? other.delete(fence.key) : (await other.leases())[0]?.revoke());
+    });
+    await expect(holding).rejects.toThrow(LockLostError);
+    expect([await contents(db), await db.leases()]).toEqual(["earlier=stands", []]);
   });
 
-  test.for(["a revocation", "a restore"])(
-    "after %s, the holder is told, and its writes fail",
-    async (cause) => {
-      const [db, other] = await twoTabs();
-      await db.lock("l", { ttl: 600 }, async ({ signal, fence }) => {
-        await db.update("n", plusOne, { fence });
-        if (cause === "a restore")
-          await other.importSnapshot(await other.exportSnapshot(), { replace: true });
-        else await (await other.leases())[0]?.revoke();
+  test("closing a handle releases its lock once the function has returned", async () => {
+    const [db, other] = await twoHandles();
+    const started = deferred<void>();
+    const holding = db.lock("l", { ttl }, ({ signal }) => {
+      started.resolve();
+      return new Promise((resolve) => signal.addEventListener("abort", () => resolve(signal.reason)));
+    });
+    await started.promise;
+    await db.close();
+    expect(await holding).toBeInstanceOf(UnavailableError);
+    expect(await other.lock("l", { ttl, ifAvailable: true }, () => "free")).toBe("free");
+  });
 
-        await expect(db.update("n", plusOne, { fence })).rejects.toThrow(LockLostError);
-        await expect(db.transact((tx) => tx.get("n"), { fence })).rejects.toThrow(LockLostError);
-        expect(await aborted(signal)).toBeInstanceOf(LockLostError);
-      });
-      expect(await contents(db)).toBe("n=1");
-    },
-  );
+  test("a holder can close its own handle", async () => {
+    const [db, other] = await twoHandles();
+    const holding = db.lock("l", { ttl }, async () => {
+      await db.close();
+      expect(await queue(other)).toHaveLength(1);
+    });
+    await expect(holding).rejects.toThrow(LockLostError);
+    expect(await other.lock("l", { ttl, ifAvailable: true }, () => "free")).toBe("free");
+  });
 
-  test("a snapshot doesn't bring back a lock", async () => {
-    const [db] = await twoTabs();
-    const [backup, fence] = await db.lock(
-      "l",
-      { ttl: 600 },
-      async ({ fence }) => [await db.exportSnapshot(), fence] as const,
-    );
-    await db.importSnapshot(backup, { replace: true });
-    expect(await contents(db)).toBe("");
-    expect(await db.lock("l", { ttl: 600 }, (next) => next.fence.createRevision)).toBeGreaterThan(
-      fence.createRevision,
-    );
+  test("an exact copy has no locks", async () => {
+    const [db] = await twoHandles();
+    await using copy = await castaway.open();
+    await copy.importSnapshot(await db.lock("l", { ttl }, () => db.exportSnapshot()), { exactCopy: true });
+    expect([await queue(copy), await copy.leases()]).toEqual([[], []]);
   });
 
   test("an abort ends the wait, even if its reason looks like a lost response", async () => {
-    const [db] = await twoTabs();
+    const [db] = await twoHandles();
     const signal = AbortSignal.abort(new castaway.UnavailableError("elsewhere"));
     await expect(db.live({ prefix: "" }, { signal }).next()).rejects.toThrow("elsewhere");
-    await expect(db.lock("l", { ttl: 600, signal }, () => {})).rejects.toThrow("elsewhere");
-  });
-
-  test("a holder that is cut off gives up by itself, and the next one gets the lock", async () => {
-    const connect = await lossyNode();
-    const [reconnect, cutOff] = [deferred<void>(), deferred<void>()];
-    const loss: Loss = {
-      kind: "request",
-      at: Infinity,
-      meanwhile: () => Promise.all([cutOff.resolve(), reconnect.promise]),
-    };
-    const [db, other] = [await connect(loss), await connect()];
-    await db.lock("l", { ttl: 2 }, async ({ signal, fence }) => {
-      loss.at = 0;
-      await cutOff.promise;
-      const token = await other.lock("l", { ttl: 600 }, (next) => next.fence.createRevision);
-      expect(token).toBeGreaterThan(fence.createRevision);
-      expect(await aborted(signal)).toBeInstanceOf(LockLostError);
-      reconnect.resolve();
-    });
+    await expect(db.lock("l", { ttl, signal }, () => {})).rejects.toThrow("elsewhere");
   });
 
   test("a waiter whose lease ends joins again, and one that is aborted leaves", async () => {
-    const [db, other] = await twoTabs();
+    const [db] = await twoHandles();
     const queued = async (count: number) => {
-      for await (const queue of db.live({ prefix: "castaway/lock/" })) if (queue.length === count) return queue;
+      for await (const queue of db.live({ prefix: "castaway/lock/" }))
+        if (queue.length === count) return queue;
       return [];
     };
     const abort = new AbortController();
-    await db.lock("l", { ttl: 600 }, async () => {
-      const waiting = other.lock("l", { ttl: 600, signal: abort.signal }, () =>
-        expect.fail("it has the lock"),
-      );
-      const [, { lease } = expect.fail()] = (await queued(2)).sort(
-        (a, b) => a.createRevision - b.createRevision,
-      );
-      await (await db.leases()).find(({ id }) => id === lease)?.revoke();
-      await queued(2);
-      abort.abort("enough");
-      await expect(waiting).rejects.toBe("enough");
-      expect((await db.list({ prefix: "castaway/lock/" })).count).toBe(1);
-    });
+    await db.put("castaway/lock/l/rival", "");
+    const waiting = db.lock("l", { ttl, signal: abort.signal }, () => expect.fail("it has the lock"));
+    await queued(2);
+    await (await db.leases())[0]?.revoke();
+    await queued(2);
+    abort.abort("enough");
+    await expect(waiting).rejects.toBe("enough");
+    expect(await queue(db)).toHaveLength(1);
   });
 
   test("an aborted holder keeps the lock until it returns, and closing the store ends a wait", async () => {
-    const [db, other] = await twoTabs();
+    const [db, other] = await twoHandles();
     const abort = new AbortController();
-    await db.lock("l", { ttl: 600, signal: abort.signal }, async ({ signal, fence }) => {
+    await db.lock("l", { ttl, signal: abort.signal }, async ({ signal, fence }) => {
       abort.abort("enough");
       expect(signal.reason).toBe("enough");
-      const waiting = other.lock("l", { ttl: 600 }, () => {}).catch(String);
+      const waiting = other.lock("l", { ttl }, () => {}).catch(String);
       for (let i = 0; i < 10; i++) await db.update("n", plusOne, { fence });
       await other.close();
       expect(await waiting).toBe("UnavailableError: the store is closed");
@@ -409,7 +281,7 @@ describe("lock", () => {
 });
 
 test("ttl gives a key a lease, which later updates leave alone", async () => {
-  const [db] = await twoTabs();
+  const [db] = await twoHandles();
   await db.put("plain", "1");
   await db.put("put", "1", { ttl: 100 });
   await db.transact((tx) => tx.put("tx", "1", { ttl: 200 }));
@@ -425,7 +297,7 @@ test("ttl gives a key a lease, which later updates leave alone", async () => {
 });
 
 test("a put with a ttl keeps its place among the writes, and no lease outlasts its keys", async () => {
-  const [db] = await twoTabs();
+  const [db] = await twoHandles();
   await Promise.all([
     db.put("a", "1", { ttl: 60 }),
     db.put("a", "2"),
@@ -440,14 +312,14 @@ test("a put with a ttl keeps its place among the writes, and no lease outlasts i
 });
 
 test("the keys that a transaction writes with one ttl share a lease", async () => {
-  const [db] = await twoTabs();
+  const [db] = await twoHandles();
   await db.transact((tx) => [..."abc"].forEach((key) => void tx.put(key, "", { ttl: key === "b" ? 5 : 60 })));
   const leases = await Promise.all((await db.leases()).map((lease) => lease.timeToLive()));
   expect(leases.map(({ keys, grantedTtl }) => `${keys} ${grantedTtl}`)).toEqual(["b 5", "a,c 60"]);
 });
 
 test("await using revokes a lease", async () => {
-  const [db] = await twoTabs();
+  const [db] = await twoHandles();
   {
     await using lease = await db.lease(600);
     await using revoked = await db.lease(600);
@@ -458,7 +330,7 @@ test("await using revokes a lease", async () => {
 });
 
 test("the types reject what would throw", async () => {
-  const [db] = await twoTabs();
+  const [db] = await twoHandles();
   const keys = { prefix: "job/", start: "job/5" };
   const compare = { key: "a", createRevision: 0, value: "x" };
   // @ts-expect-error: a prefix and a start

@@ -1,5 +1,6 @@
 // A lock is a queue, as in etcd. Each caller has a key with a lease, and the oldest key holds the lock.
-import { checkFields, checkInteger, invalidArgument } from "../encode.ts";
+import { throwIfAborted } from "../client.ts";
+import { checkFields, checkInteger, encode, invalidArgument } from "../encode.ts";
 import { realEnvironment } from "../environment.ts";
 import { LeaseNotFoundError, LockLostError } from "../errors.ts";
 import type { Lease } from "../lease.ts";
@@ -9,34 +10,43 @@ import { MAX_DELAY_MS, onAbort, sleep, unlessAborted } from "../waits.ts";
 import { live } from "./live.ts";
 import { type Handle, untilAnswered } from "./retry.ts";
 
+const KEY_GONE = "its lease has ended, or its key was deleted, as a restore does";
+
 /** Implements `Store.lock`. */
 export async function lock<Result>(
   handle: Handle<Uint8Array>,
   name: string,
-  options: LockOptions,
+  options: LockOptions & { ifAvailable?: boolean | undefined },
   work: (lock: Lock) => Result | Promise<Result>,
-): Promise<Result> {
+): Promise<Result | undefined> {
   if (typeof name !== "string" || name === "" || !name.isWellFormed())
     throw invalidArgument("name", "a string that isn't empty", name);
   if (typeof work !== "function")
     throw invalidArgument("lock", "a function after the name and { ttl }", work);
-  checkFields("options", options, ["ttl", "signal"]);
+  checkFields("options", options, ["ttl", "ifAvailable", "signal"]);
   const ttl = checkInteger("ttl", options.ttl, 1);
-  const { signal } = options;
+  const { signal, ifAvailable = false } = options;
+  if (typeof ifAvailable !== "boolean") throw invalidArgument("ifAvailable", "true or false", ifAvailable);
   const prefix = `castaway/lock/${encodeURIComponent(name)}/`;
 
   // Every change wakes the whole queue, so the callers in one process join it one at a time.
-  const turn = takeTurn(`${prefix} in ${handle.name}`);
+  const turn = takeTurn(ifAvailable ? [] : [`the lock ${name} of ${handle.name}`]);
   try {
     await unlessAborted(turn.begun, signal, handle.client.ended);
     for (;;) {
+      const askedAt = realEnvironment.performance.now();
       const lease = await untilAnswered(handle, signal, () => handle.store.lease(ttl, { signal }));
-      const place = new Place(handle, prefix, lease, ttl, signal);
+      const place = new Place(handle, prefix, lease, signal);
+      void place.renew(Math.min(Math.max(ttl, 2) * 1000, MAX_DELAY_MS), askedAt);
       try {
-        const fence = await place.reachFront();
-        if (!fence) continue;
+        const fence = await place.reachFront(ifAvailable);
+        if (fence === "taken") return undefined;
+        if (fence === "expired") continue;
+
         onAbort([place.lost], turn.end); // a former holder may never return
-        return await work({ signal: place.signal, fence });
+        const result = await work({ signal: place.signal, fence });
+        await place.confirm(fence);
+        return result;
       } finally {
         await place.leave();
       }
@@ -50,83 +60,109 @@ export async function lock<Result>(
 class Place {
   readonly #lost = new AbortController();
   readonly #stopped = new AbortController();
-  /** Is aborted once the key may be gone. */
+  /** Is aborted once the key is lost or given up, which ends all that runs in the background. */
+  readonly #ended = new AbortController();
+  /** Is aborted once the key may be gone, unless the caller has left. */
   readonly lost = this.#lost.signal;
-  /** Is also aborted by the caller's signal, after which a holder keeps the lock until it has returned. */
+  /** Is also aborted by the caller's signal and by `close`, after which a holder keeps the lock until it has returned. */
   readonly signal = this.#stopped.signal;
   readonly #handle: Handle<Uint8Array>;
   readonly #prefix: string;
   readonly #lease: Lease<Data>;
 
-  constructor(
-    handle: Handle<Uint8Array>,
-    prefix: string,
-    lease: Lease<Data>,
-    ttl: number,
-    callerSignal?: AbortSignal,
-  ) {
+  constructor(handle: Handle<Uint8Array>, prefix: string, lease: Lease<Data>, callerSignal?: AbortSignal) {
     this.#handle = handle;
     this.#prefix = prefix;
     this.#lease = lease;
-    onAbort([callerSignal, this.lost], (reason) => this.#stopped.abort(reason));
-    this.#renew(Math.min(Math.max(ttl, 2) * 1000, MAX_DELAY_MS)).catch((error) => this.#lose(error));
+
+    const { ended, disconnected } = handle.client;
+    const unlinks = [
+      onAbort([disconnected], (reason) => this.#lose(reason as Error)),
+      onAbort([callerSignal, this.lost, ended], (reason) => this.#stopped.abort(reason)),
+    ];
+    onAbort([this.#ended.signal], () => unlinks.map((unlink) => unlink()));
   }
 
-  /** Joins the queue and waits for the lock. It returns undefined if the lease ends before that. */
-  async reachFront(): Promise<Fence | undefined> {
+  /** Joins the queue and waits for the lock, or for the end of the lease. With `ifEmpty`, it joins no other callers. */
+  async reachFront(ifEmpty: boolean): Promise<Fence | "taken" | "expired"> {
     const { signal } = this;
     const key = this.#prefix + this.#lease.id;
-    const join = () => this.#handle.store.put(key, "", { lease: this.#lease.id, signal });
+    const join = {
+      compare: ifEmpty ? [{ key: { prefix: this.#prefix }, createRevision: 0 }] : [],
+      success: [{ put: key, value: "", lease: this.#lease.id }], // a second put keeps the key's createRevision
+      failure: [{ compare: [{ key, lease: this.#lease.id }] }], // an attempt without a response may have joined
+    };
+
     try {
-      await untilAnswered(this.#handle, signal, join); // a second put keeps the key's createRevision
+      const joined = await untilAnswered(this.#handle, signal, () =>
+        this.#handle.store.txn(join, { signal }),
+      );
+      if (joined.responses.some((response) => response.type === "txn" && !response.succeeded)) return "taken";
       return await new Promise<Fence>((resolve, reject) => {
         onAbort([signal], reject);
         this.#follow(key, resolve).catch((error) => this.#lose(error));
       });
     } catch (error) {
       const cause = error instanceof LockLostError && error === this.lost.reason ? error.cause : error;
-      if (cause instanceof LeaseNotFoundError) return undefined;
+      if (cause instanceof LeaseNotFoundError) return "expired";
       throw cause;
     }
   }
 
-  /** Deletes the key. If the store fails to respond twice, that is left to the expiry of the lease. */
-  async leave(): Promise<void> {
-    this.#lose(new Error("it was released"));
-    const revoke = () => this.#lease.revoke();
-    await revoke()
-      .catch(revoke)
-      .catch(() => {});
+  /**
+   * Renews the lease after each third of its life. The store restarts that life at some time between a request and its
+   * response, so a holder that is cut off counts from the request, and gives up before anybody else can get the lock.
+   */
+  async renew(lifeMs: number, askedAt: number): Promise<void> {
+    const { signal } = this.#ended;
+    const { performance, setTimeout, clearTimeout } = realEnvironment;
+    const expire = () => this.#lose(new LeaseNotFoundError("its lease wasn't renewed in time"));
+    const expireAfterLife = (start: number) =>
+      setTimeout(expire, Math.max(0, start + lifeMs - performance.now()));
+
+    let deadline = expireAfterLife(askedAt);
+    while (!signal.aborted) {
+      await sleep(lifeMs / 3, [signal]);
+      try {
+        const start = performance.now();
+        await untilAnswered(this.#handle, signal, () => this.#lease.keepAlive({ signal }));
+        clearTimeout(deadline as never);
+        deadline = expireAfterLife(start);
+      } catch (error) {
+        if (error instanceof LeaseNotFoundError) this.#lose(error); // after any other, the next renewal may be in time
+      }
+    }
+    clearTimeout(deadline as never);
+  }
+
+  /** Throws unless the lock has been held until now. The news of a loss may still be on its way, so it asks the store. */
+  async confirm(fence: Fence): Promise<void> {
+    const signal = this.lost;
+    // If the store can't answer, as while it's being closed, the deadline of the renewals decides.
+    const answer = await this.#handle.store.txn({ compare: [fence] }, { signal }).catch(() => undefined);
+    if (answer?.succeeded === false) this.#lose(new LeaseNotFoundError(KEY_GONE));
+    throwIfAborted(signal);
+  }
+
+  leave(): Promise<void> {
+    this.#ended.abort();
+    return this.#handle.client.cleanUp(encode.revoke(this.#lease.id));
   }
 
   /** Reports when the key is the oldest, and throws once it is gone, even if a late put has brought it back. */
-  async #follow(key: string, onFront: (fence: Fence) => void): Promise<never> {
+  async #follow(key: string, onFront: (fence: Fence) => void): Promise<void> {
     let token: number | undefined;
-    for await (const queue of live(this.#handle, { prefix: this.#prefix }, this.lost)) {
+    for await (const queue of live(this.#handle, { prefix: this.#prefix }, this.#ended.signal)) {
       const createRevision = queue.find((other) => other.lease === this.#lease.id)?.createRevision;
       token ??= createRevision;
-      if (!createRevision || createRevision !== token)
-        throw new LeaseNotFoundError("its lease has ended, or its key was deleted, as a restore does");
+      if (!createRevision || createRevision !== token) throw new LeaseNotFoundError(KEY_GONE);
       if (queue.every((other) => other.createRevision >= createRevision)) onFront({ key, createRevision });
-    }
-    throw this.#handle.client.ended.reason;
-  }
-
-  /** Renews the lease after each third of its life. Without a response by its end, the lease counts as expired. */
-  async #renew(lifeMs: number): Promise<never> {
-    for (const signal = this.lost; ;) {
-      await sleep(lifeMs / 3, [signal]);
-      const expire = () => this.#lose(new LeaseNotFoundError("its lease wasn't renewed in time"));
-      const deadline = realEnvironment.setTimeout(expire, (2 * lifeMs) / 3);
-      try {
-        await untilAnswered(this.#handle, signal, () => this.#lease.keepAlive({ signal }));
-      } finally {
-        realEnvironment.clearTimeout(deadline as never);
-      }
     }
   }
 
   #lose(cause: Error): void {
+    if (this.#ended.signal.aborted) return;
     this.#lost.abort(new LockLostError(`the lock is no longer held: ${cause.message}`, { cause }));
+    this.#ended.abort();
   }
 }

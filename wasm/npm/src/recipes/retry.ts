@@ -12,7 +12,7 @@ export interface Handle<T extends Data> {
   /** The same for all objects in this process that share the store. */
   name: string;
   decode: Decoding<T>;
-  client: Pick<Client, "ended" | "failure">;
+  client: Pick<Client, "ended" | "disconnected" | "failure" | "cleanUp">;
   /** Is like `store.bytes.txn`, and grants the leases in the same write. */
   commit(
     txn: Transaction,

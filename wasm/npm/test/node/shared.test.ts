@@ -35,13 +35,12 @@ test("closing a store ends only its own watches and renewals", async () => {
   await b.close();
 });
 
-test("closing a store ends its wait for a lock that another one holds", async () => {
-  await using a = await open(project.path("locks"));
-  const b = await open(project.path("locks"));
-  await a.lock("l", { ttl: 600 }, () => {
-    const waiting = b.lock("l", { ttl: 600 }, () => {});
-    return Promise.all([expect(waiting).rejects.toThrow("closed"), b.close()]);
-  });
+test("a lock doesn't outlive its process", () => {
+  const lock = (work: string) =>
+    project.evaluate(`const db = await open("killed");
+      console.log(await db.lock("l", { ttl: 600, ifAvailable: true }, ${work}));`);
+  lock("() => process.exit()");
+  expect(lock(`() => "free"`)).toBe("free\n");
 });
 
 test("the watch of a closed store does not keep the process alive", () => {
