@@ -342,3 +342,38 @@ describe("a lock stays", () => {
     expect(await countLocks(page)).toBe(1);
   });
 });
+
+test.for(["in the page", "in the worker", "yet to start"])(
+  "a lock whose function outlasts close is released by a node that is %s",
+  async (place) => {
+    const name = place.replaceAll(" ", "-");
+    const [holder, heir] = [await tab(name), await tab(name)];
+    if (place === "in the worker") await tab(name);
+    const finish = await holder.evaluateHandle(
+      () =>
+        new Promise<(result?: unknown) => void>((onHeld) => {
+          void errorOf(db.lock("job", { ttl: 3600 }, () => new Promise((finish) => onHeld(finish))));
+        }),
+    );
+
+    const resume = await heir.evaluateHandle(() => delayPosts());
+    await holder.evaluate(() => db.close());
+    if (place !== "yet to start") {
+      await resume.evaluate((resume) => resume());
+      expect(await countLocks(heir)).toBe(1);
+    }
+
+    // The store's own channel is older than this one, and gets a message first.
+    const announcement = await heir.evaluateHandle((name) => {
+      const channel = new BroadcastChannel(`castaway/${name}`);
+      const heard = new Promise<void>((resolve) =>
+        channel.addEventListener("message", ({ data }) => data.type === "call" && resolve()),
+      );
+      return { heard };
+    }, name);
+    await finish.evaluate((finish) => finish());
+    await announcement.evaluate(({ heard }) => heard);
+    if (place === "yet to start") await resume.evaluate((resume) => resume());
+    await expect.poll(() => countLocks(heir)).toBe(0);
+  },
+);
