@@ -240,14 +240,14 @@ func queueConfig(variant string) func(uint64) raftsim.Config {
 func auditQueue(t *testing.T, variant string) (finding, detail string) {
 	r := runner{config: queueConfig(variant)}
 	for seed := uint64(0); seed < 10 && finding == ""; seed++ {
-		p := &probe{calls: map[string]int{}}
+		p := newProbe()
 		w, err := simulate(new(r.newCase(seed)), p)
 		if err != nil {
 			t.Fatal(err)
 		}
-		a := r.newAuditor(seed, p)
+		a := r.newMachineSubject(seed, p)
 		checkClock := func(script []step) string { return a.auditClock(t, script) }
-		finding, detail, _ = strings.Cut(a.audit(w, mix.NewSource(seed), checkClock), "\n")
+		finding, detail, _ = strings.Cut(a.auditRequests(w, mix.NewSource(seed), checkClock), "\n")
 	}
 	return finding, detail
 }
@@ -264,7 +264,7 @@ func TestAuditNamesTheMethod(t *testing.T) {
 		clockFindingIn("Apply"):      {"date", "deadline", "nanoseconds"},
 		clockFindingIn("Query"):      {"Query shows the date"},
 		clockFindingIn("Save"):       {"Save shows the date"},
-		lateRestore.finding:          {"expires"},
+		"Save or Restore depends":    {"expires"},
 		"a returned string changes":  {"reused buffer"},
 		"Query changes":              {"Query sorts", "stale cache"},
 		"Save changes":               {"Save sorts"},
@@ -272,7 +272,7 @@ func TestAuditNamesTheMethod(t *testing.T) {
 		"Clone does not copy":        {"forgotten setting"},
 		sharingFinding:               {"shared map", "shared array", "shared cache"},
 		"Save and Restore":           {"forgotten duplicates", "drops all", "error", "nil map"},
-		"Restore depends":            {"merges", "keeps Query's cache", "keeps Save's cache"},
+		receiverFinding:              {"merges", "keeps Query's cache", "keeps Save's cache"},
 	} {
 		for _, variant := range variants {
 			if finding, detail := auditQueue(t, variant); !strings.HasPrefix(finding, want) {
@@ -290,7 +290,7 @@ func TestLongWaits(t *testing.T) {
 	}{"deadline": {1, clockFindingIn("Apply")}, "": {300, ""}} {
 		r := runner{config: queueConfig(variant)}
 		script := append(slices.Repeat([]step{{statement: save}}, test.checkpoints), step{apply, "ann 1", false})
-		finding := r.newAuditor(0, &probe{calls: map[string]int{}}).auditClock(t, script)
+		finding := r.newMachineSubject(0, newProbe()).auditClock(t, script)
 		if got, _, _ := strings.Cut(finding, "\n"); got != test.want {
 			t.Errorf("%q: got %q, want %q", variant, got, test.want)
 		}
@@ -308,8 +308,8 @@ func (n *tally) Restore(string) (machine.StateMachine, error) { return new(tally
 
 func TestNoHintWithoutFields(t *testing.T) {
 	r := runner{config: func(uint64) raftsim.Config { return raftsim.Config{Machine: new(tally)} }}
-	a := r.newAuditor(0, &probe{calls: map[string]int{}})
-	finding := a.try(treatments, []step{{statement: apply}, {statement: save}})
+	a := r.newMachineSubject(0, newProbe())
+	finding := a.try(a.treatments(), []step{{statement: apply}, {statement: save}})
 	if finding == "" || strings.Contains(finding, "differ in") {
 		t.Error(finding)
 	}
@@ -326,7 +326,7 @@ func TestAuditReports(t *testing.T) {
 
 func TestNilCloneInCluster(t *testing.T) {
 	r := runner{config: queueConfig("late nil clone")}
-	w, err := simulate(new(r.newCase(0)), &probe{calls: map[string]int{}})
+	w, err := simulate(new(r.newCase(0)), newProbe())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -344,7 +344,7 @@ func TestUnusualMachinesPass(t *testing.T) {
 // With the default configuration, members restore snapshots, and commands are overtaken by their client's later ones.
 func TestDefaultCoverage(t *testing.T) {
 	r := runner{config: queueConfig("")}
-	p := &probe{calls: map[string]int{}}
+	p := newProbe()
 	late := 0
 	for seed := range uint64(10) {
 		w, err := simulate(new(r.newCase(seed)), p)

@@ -21,7 +21,11 @@ type probe struct {
 	lastFailure string
 	// exit describes the call that has ended its goroutine with runtime.Goexit, or is "".
 	exit string
+	// hasGoroutines is set if a machine has left goroutines behind under a simulated clock.
+	hasGoroutines bool
 }
+
+func newProbe() *probe { return &probe{calls: map[string]int{}} }
 
 // call runs f, which calls the user's method. A panic or runtime.Goexit continues.
 func (p *probe) call(f func(), method string, arguments ...string) {
@@ -58,7 +62,8 @@ func observe(f func(), onAbort func(panicValue any, problem string)) {
 }
 
 // userCaller matches the functions of this package through which the user's code is called.
-var userCaller = regexp.MustCompile(`/simtest\.(probed\.|\(\*runner\)\.|\(\*Cluster\)\.Go\.|simulate$|runUserChecks$)`)
+var userCaller = regexp.MustCompile(
+	`/simtest\.(probed\.|\(\*fsmInstance\[|\(\*runner\)\.|\(\*Cluster\)\.Go\.|simulate$|runUserChecks$)`)
 
 // formatUserFrames lists the frames between a panic or runtime.Goexit and the nearest userCaller.
 func formatUserFrames() string {

@@ -54,8 +54,9 @@ import (
 // # State machines
 //
 // If Config.Machine is set, Run also replays the requests of each run on the state machine alone. The results must not
-// depend on the clock or on calls to Query, Save, Clone, and Restore. The test fails if one of the machine's methods
-// was never called, except that Run only prints a warning if no client sends a query.
+// depend on the clock or on calls to Query, Save, Clone, and Restore. The test fails if the state never changed, or if
+// one of the machine's methods was never called, except that Run only prints a warning if no client sends a query. If
+// commands contain dates, take them from [Now].
 //
 // With a Config.Machine, some runs also have a phase before the random faults in which commands take effect long
 // after their clients have timed out.
@@ -66,11 +67,8 @@ func Run(t *testing.T, config func(seed uint64) raftsim.Config, options ...Optio
 	t.Helper()
 	r := &runner{call: gotest.IdentifyCall(t), config: config, calls: map[string]int{}}
 	r.settings, r.testName, r.callSite = readOptions(t, options, false), t.Name(), callSite()
-
-	if task := clockChild.Task; task != nil {
-		if task.Call == r.call {
-			r.serveClockTask(t, task)
-		}
+	r.newAuditor = func(seed uint64, p *probe) *auditor { return &r.newMachineSubject(seed, p).auditor }
+	if r.serveClockTask(t) {
 		return
 	}
 
@@ -86,9 +84,7 @@ func Run(t *testing.T, config func(seed uint64) raftsim.Config, options ...Optio
 
 // runner is one call of Run.
 type runner struct {
-	series
-	// call identifies this call of Run to a child process.
-	call   string
+	auditSeries
 	config func(uint64) raftsim.Config
 
 	// reported lists the problems that have been printed. A run may use it only after suite.AwaitTurn.
@@ -97,27 +93,32 @@ type runner struct {
 	hasQueries atomic.Bool
 	// hasSettled is set once the cluster has recovered in some seed.
 	hasSettled atomic.Bool
-	// clockGap says why the clock was not checked, or is nil. It continues the sentence "the child process …".
-	clockGap atomic.Pointer[string]
+	// hasChanged is set once a command has changed the state of the user's state machine.
+	hasChanged atomic.Bool
 
 	mu sync.Mutex
 	// calls counts the calls of the user's state machine by method. It is empty if there is no such machine.
 	calls map[string]int
+	// unsaved lists the fields of the state machine that snapshots have lost without affecting any result.
+	unsaved []string
 }
 
-// testSeed runs checkSeed, and ends the test if that returns an error or doesn't return.
 func (r *runner) testSeed(t *testing.T, seed uint64) {
-	p := &probe{calls: map[string]int{}}
+	p := newProbe()
 	defer r.addCalls(p)
+	r.guard(t, seed, p, func() error { return r.checkSeed(t, seed, p) })
+}
 
+// guard runs check in the subtest of a seed, and ends the whole test if that returns an error or doesn't return.
+func (s *series) guard(t *testing.T, seed uint64, p *probe, check func() error) {
 	observe(func() {
-		if err := r.checkSeed(t, seed, p); err != nil {
-			r.abort(t, seed, err.Error())
+		if err := check(); err != nil {
+			s.abort(t, seed, err.Error())
 			t.SkipNow() // t has failed, unless a lower seed has ended the test
 		}
 	}, func(_ any, problem string) {
 		if !t.Skipped() {
-			r.abort(t, seed, cmp.Or(p.exit, "the run "+problem))
+			s.abort(t, seed, cmp.Or(p.exit, "the run "+problem))
 			t.SkipNow() // or package testing would end the process
 		}
 	})
@@ -143,12 +144,27 @@ func (r *runner) checkSeed(t *testing.T, seed uint64, p *probe) error {
 
 	memberFailure := p.lastFailure
 	if w.Config().Machine != nil && len(w.Excuses()) == 0 {
-		checkClock := func(script []step) string { return r.auditClockInChild(t, seed, script) }
-		if finding := r.newAuditor(seed, p).audit(w, mix.NewSource(seed), checkClock); finding != "" {
+		if finding := r.auditMachine(t, seed, p, w); finding != "" {
 			return errors.New(finding)
 		}
 	}
 	return r.testCluster(t, seed, w, memberFailure)
+}
+
+// auditMachine returns a finding about the state machine, given the requests of w, or "".
+func (r *runner) auditMachine(t *testing.T, seed uint64, p *probe, w *raftsim.World) string {
+	a := r.newMachineSubject(seed, p)
+	checkClock := func(script []step) string { return r.auditClockInChild(t, seed, script) }
+	if finding := a.auditRequests(w, mix.NewSource(seed), checkClock); finding != "" {
+		return finding
+	}
+
+	r.hasChanged.CompareAndSwap(false, a.hasChanged)
+	unsaved := a.unsavedFields(w)
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.unsaved = slices.Compact(slices.Sorted(slices.Values(append(r.unsaved, unsaved...))))
+	return ""
 }
 
 // testCluster runs seed again with all checks, and compares it with the first run. memberFailure is the probe's
@@ -257,12 +273,18 @@ func (r *runner) reportPass(t *testing.T, summary string) {
 			english.Alternatives(missed), english.Count(len(r.suite.Results()), "run"), calls)
 		return
 	}
+	if !r.hasChanged.Load() {
+		t.Errorf("simtest: nothing was tested, because no command changed what Save returns. %s", calls)
+		return
+	}
 	t.Logf("%s\n%s", summary, calls)
 
 	if !r.hasQueries.Load() {
 		gotest.Announce(t, notChecked+"Query, because no client sent a kv.CommandRequest with Query: true.")
 	}
-	if gap := r.clockGap.Load(); gap != nil {
-		gotest.Announce(t, notChecked+"dependence on the clock, because the child process that varies it "+*gap+".")
+	if len(r.unsaved) > 0 {
+		const format = "%s, which Restore loses, although no result shows it. Query all state that isn't a cache."
+		gotest.Announce(t, notChecked+formatPaths(format, r.unsaved))
 	}
+	r.warnOfClock(t)
 }

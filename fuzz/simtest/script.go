@@ -2,21 +2,19 @@ package simtest
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/internal/statediff"
 	"github.com/castaway-kv/castaway/kv"
-	"github.com/castaway-kv/castaway/kv/machine"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/record"
 )
 
 // statement is what a step does, as the Go code that a report shows. m is the machine whose results are compared.
+// A script stays valid whichever steps are removed from it.
 type statement string
 
 const (
@@ -33,6 +31,20 @@ const (
 	saveOther     statement = "other.Save()"
 	restoreFresh  statement = "m, err = initial.Clone().Restore(m.Save())"
 	restoreOther  statement = "m, err = other.Restore(m.Save())"
+	finish        statement = "// the script ends"
+)
+
+// These statements are only for an FSM, whose reports show the calls that they lead to.
+const (
+	// choose picks the command that a later apply with the same argument will get.
+	choose        statement = "choose"
+	restart       statement = "restart"
+	snapshotAside statement = "take a snapshot"
+	// fallBehind misses the commands up to the next save, and then restores another member's snapshot.
+	fallBehind statement = "fall behind"
+	// persistLate takes a snapshot, and persists it at the next save. A new instance then restores it, and replays the
+	// commands in between.
+	persistLate statement = "persist late"
 )
 
 // methodNames holds the method of each statement that has a result.
@@ -121,102 +133,12 @@ func addCheckpoints(requests []step, unanswered []int, n int, rng mix.Source) (s
 	}
 }
 
-const (
-	// longYear changes the time in each unit from seconds to years.
-	longYear = (398*24+1)*time.Hour + 61*time.Second
-	// maxYear keeps the clock from overflowing, in 2262.
-	maxYear = 2250
-)
-
-// instance holds the variables of one execution of a script.
-type instance struct {
-	initial, m, other machine.StateMachine
-	probe             *probe
-	// results has an element for each step so far. They are copies of the strings in returned.
-	results, returned []string
-	// failure describes the panic or error with which the last step has ended the execution, or is "".
-	failure string
-}
-
-// execute executes s and returns its result, if it has one.
-func (x *instance) execute(s step) string {
-	isOnOther := s.statement == applyOther || s.statement == queryOther || s.statement == saveOther
-	if isOnOther && x.other == nil {
-		return ""
-	}
-
-	defer func() {
-		switch {
-		case recover() == nil:
-		case isOnOther: // it gets requests out of order, which it may reject
-			x.other = nil
-		default:
-			x.failure = x.probe.lastFailure
-		}
-	}()
-
-	switch s.statement {
-	case apply:
-		return x.m.Apply(s.argument)
-	case query:
-		return x.m.Query(s.argument)
-	case save:
-		return x.m.Save()
-	case waitSecond:
-		time.Sleep(1_001_001_001) // changes the time in each unit
-	case waitYear:
-		if time.Now().Year() < maxYear {
-			time.Sleep(longYear)
-		}
-	case waitCentury:
-		time.Sleep(99*365*24*time.Hour + longYear)
-	case switchToClone:
-		x.m, x.other = mustClone(x.m), x.m
-	case cloneAside:
-		x.other = mustClone(x.m)
-	case applyOther:
-		x.other.Apply(s.argument)
-	case queryOther:
-		x.other.Query(s.argument)
-	case saveOther:
-		x.other.Save()
-	case restoreFresh:
-		x.restore(mustClone(x.initial))
-	case restoreOther:
-		if x.other != nil {
-			x.restore(x.other)
-			x.other = nil // Restore may return its receiver
+// resultsOf returns the results of the steps with the given statement.
+func resultsOf(script []step, x *execution, s statement) (results []string) {
+	for i, result := range x.results {
+		if script[i].statement == s {
+			results = append(results, result)
 		}
 	}
-	return ""
-}
-
-// mustClone returns a clone of m. If that is nil, it aborts the step, which then fails with the probe's description.
-func mustClone(m machine.StateMachine) machine.StateMachine {
-	clone := m.Clone()
-	if clone == nil {
-		panic("simtest: Clone returns nil")
-	}
-	return clone
-}
-
-// restore replaces x.m by what receiver makes of its saved state.
-func (x *instance) restore(receiver machine.StateMachine) {
-	state := x.m.Save()
-	switch m, err := receiver.Restore(strings.Clone(state)); {
-	case err != nil:
-		x.failure = fmt.Sprintf("Restore(%s) fails: %v", statediff.Quote(state), err)
-	case m == nil:
-		x.failure = fmt.Sprintf("Restore(%s) returns nil", statediff.Quote(state))
-	default:
-		x.m = m
-	}
-}
-
-// failureAt returns x.failure if step i has caused it, and otherwise "".
-func (x *instance) failureAt(i int) string {
-	if i < len(x.results)-1 {
-		return ""
-	}
-	return x.failure
+	return results
 }

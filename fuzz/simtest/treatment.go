@@ -4,6 +4,7 @@ import "slices"
 
 // treatment is a way to treat the second instance of a state machine that must not change its results.
 type treatment struct {
+	needs ability
 	// finding is reported if it does.
 	finding string
 	// advice lists the usual causes.
@@ -12,52 +13,68 @@ type treatment struct {
 	edit func([]step) []step
 }
 
+// ability is a set of things that can be done to a state machine.
+type ability uint8
+
+const (
+	// inCluster has the methods of machine.StateMachine, and inLibrary the functions of an FSM.
+	inCluster ability = 1 << iota
+	inLibrary
+	onDisk
+	// withClock has a simulated clock.
+	withClock
+)
+
 // treatments is ordered so that each relies only on what the earlier ones have tested.
 var treatments = []*treatment{
 	repetition,
+	{inCluster | withClock, clockFinding, clockAdvice, atCheckpoints(waitSecond)},
+	{withClock, clockFinding, clockAdvice, waitLong},
 	{
-		"Query changes the state",
+		inCluster, "Query changes the state",
 		"a read that inserts, deletes, counts, or sorts in place; a stale cache",
 		omitInFirst(query),
 	},
+	{inCluster, "Save changes the state", saveAdvice, omitInFirst(save)},
+	{inLibrary, "Save changes the state", saveAdvice, atCheckpoints(snapshotAside)},
+	{onDisk, "a restart changes the state", "state that is only kept in memory", atCheckpoints(restart)},
 	{
-		"Save changes the state",
-		"sorting or pruning in place; a stale cache; a buffer that is not reset",
-		omitInFirst(save),
-	},
-	{
-		"Clone does not copy the state",
+		inCluster, "Clone does not copy the state",
 		"a field that is not copied; pointers into the original",
 		atCheckpoints(switchToClone),
 	},
-	{sharingFinding, sharingAdvice, divergeAfter(cloneAside)},
-	{sharingFinding, sharingAdvice, divergeAfter(switchToClone)},
+	{inCluster, sharingFinding, sharingAdvice, divergeAfter(cloneAside)},
+	{inCluster, sharingFinding, sharingAdvice, divergeAfter(switchToClone)},
 	{
-		"Save and Restore do not preserve the state",
+		0, "Save and Restore do not preserve the state",
 		"a field that is not saved, or unexported; an index that is not rebuilt; a nil map; a lossy encoding",
 		atCheckpoints(restoreFresh),
 	},
-	{receiverFinding, receiverAdvice, atCheckpoints(restoreOther, cloneAside)},
-	{receiverFinding, receiverAdvice, restoreIntoUsed},
+	{
+		onDisk, "a restart loses what Restore has loaded", "restoring only into memory, or into a temporary file",
+		atCheckpoints(restoreFresh, restart),
+	},
+	{
+		inLibrary, "Save changes the next snapshot", "saving only what has changed; a buffer that is not reset",
+		afterCheckpoints(snapshotAside, restoreFresh),
+	},
+	{inCluster, receiverFinding, receiverAdvice, atCheckpoints(restoreOther, cloneAside)},
+	{inCluster, receiverFinding, receiverAdvice, restoreIntoUsed},
+	{inLibrary, receiverFinding, receiverAdvice, afterCheckpoints(fallBehind)},
+	{
+		inLibrary, "a snapshot includes commands that were applied after Save returned, so they are applied twice",
+		"persist reads the live state instead of a copy",
+		afterCheckpoints(persistLate),
+	},
+	{
+		withClock, "Save or Restore depends on the clock", "dropping expired entries; restarting timers",
+		func(script []step) []step { return waitLong(atCheckpoints(restoreFresh)(script)) },
+	},
 }
 
-// clockTreatments is like treatments, but needs a simulated clock.
-var clockTreatments = []*treatment{
-	repetition,
-	{clockFinding, clockAdvice, atCheckpoints(waitSecond)},
-	{clockFinding, clockAdvice, waitLong},
-}
-
-// lateRestore restores each checkpoint after a long wait. It relies on all other treatments.
-var lateRestore = &treatment{
-	"Save or Restore depends on the clock",
-	"dropping expired entries; restarting timers",
-	func(script []step) []step { return waitLong(atCheckpoints(restoreFresh)(script)) },
-}
-
-// repetition treats both instances alike. Its finding follows the name of a method.
+// repetition treats both instances alike. Its finding follows a subject, such as the name of a method.
 var repetition = &treatment{
-	"is not deterministic",
+	0, "is not deterministic",
 	"map order (also in encoding/gob); random numbers; a global variable; the clock",
 	slices.Clone[[]step],
 }
@@ -65,11 +82,33 @@ var repetition = &treatment{
 const (
 	clockFinding    = "the state machine depends on the clock"
 	clockAdvice     = "time.Now or time.Since, instead of a time in the command"
+	saveAdvice      = "sorting or pruning in place; a stale cache; a buffer that is not reset"
 	sharingFinding  = "Clone shares state with the original"
 	sharingAdvice   = "a map, slice, or pointer that is not copied, also inside another one; a global variable"
-	receiverFinding = "Restore depends on the state of its receiver"
-	receiverAdvice  = "decoding into the receiver's maps or fields, which merges two states; a cache that is not reset"
+	receiverFinding = "Restore keeps some of the state that it should replace"
+	receiverAdvice  = "decoding into existing maps or tables, which merges two states; a cache that is not reset"
 )
+
+// treatments returns those that apply to a's state machine.
+func (a *auditor) treatments() []*treatment {
+	return slices.DeleteFunc(slices.Clone(treatments), func(t *treatment) bool { return t.needs&^a.abilities != 0 })
+}
+
+// afterCheckpoints adds the first statement after the first checkpoint, the second after the second, and so on. Each is
+// followed by a query.
+func afterCheckpoints(statements ...statement) func([]step) []step {
+	return func(script []step) (edited []step) {
+		extras := statements
+		for _, s := range script {
+			edited = append(edited, s)
+			if s.statement == save && len(extras) > 0 {
+				edited = append(edited, step{statement: extras[0], isExtra: true}, step{statement: query})
+				extras = extras[1:]
+			}
+		}
+		return edited
+	}
+}
 
 // atCheckpoints adds the statements before each checkpoint.
 func atCheckpoints(statements ...statement) func([]step) []step {

@@ -1,0 +1,200 @@
+package simtest
+
+import (
+	"encoding/gob"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"math/rand/v2"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/castaway-kv/castaway/internal/testutil/depth"
+	"github.com/castaway-kv/castaway/internal/testutil/golden"
+)
+
+// stock counts items, and saves them in a file. variant selects a mistake, or an unusual way to be correct.
+type stock struct {
+	counts       map[string]int
+	dir, variant string
+	// unsaved has the items that have changed since the last snapshot.
+	unsaved map[string]bool
+	stop    chan struct{}
+}
+
+type order struct {
+	Item  string
+	Count int
+}
+
+// bestBefore lies between the simulated clocks.
+var bestBefore = time.Date(2090, 1, 1, 0, 0, 0, 0, time.UTC)
+
+func stockFSM(variant string) FSM[*stock, *order] {
+	return FSM[*stock, *order]{
+		OnDisk: strings.Contains(variant, "disk"),
+		New:    func(dir string) (*stock, error) { return openStock(dir, variant) },
+		Close:  func(s *stock) error { close(s.stop); return nil },
+		Command: func(r *rand.Rand, s *stock) *order {
+			o := &order{Item: string(rune('a' + r.IntN(3))), Count: r.IntN(3)}
+			if variant == "stale read" {
+				o.Count = s.counts[o.Item] + 1
+			}
+			return o
+		},
+		Apply:    (*stock).apply,
+		State:    func(s *stock) any { return s.counts },
+		Snapshot: (*stock).snapshot,
+		Restore:  (*stock).restore,
+	}
+}
+
+func openStock(dir, variant string) (*stock, error) {
+	s := &stock{map[string]int{}, dir, variant, nil, make(chan struct{})}
+	if variant == "ticker" {
+		go func() {
+			for ticks := time.Tick(time.Second); ; {
+				select {
+				case <-ticks:
+				case <-s.stop:
+					return
+				}
+			}
+		}()
+	}
+
+	file, err := os.Open(dir + "/counts")
+	if err != nil {
+		return s, nil
+	}
+	return s, errors.Join(gob.NewDecoder(file).Decode(&s.counts), file.Close())
+}
+
+func (s *stock) write() error {
+	if !strings.Contains(s.variant, "disk") || s.variant == "forgets the disk" {
+		return nil
+	}
+	file, err := os.Create(s.dir + "/counts")
+	return errors.Join(err, gob.NewEncoder(file).Encode(s.counts), file.Close())
+}
+
+func (s *stock) apply(index uint64, o *order) any {
+	switch {
+	case s.variant == "rejects all":
+		return errors.New("unknown item")
+	case s.variant == "modifies commands":
+		o.Count++
+	case s.variant == "stale read" && o.Count != s.counts[o.Item]+1:
+		panic("too many")
+	case s.variant == "private result":
+		return struct{ hidden int }{}
+	case s.variant == "clock" && time.Now().After(bestBefore):
+		return errors.New("expired")
+	case s.variant == "map order" && o.Count == 0:
+		for item := range s.counts {
+			o = &order{item, o.Count}
+		}
+	}
+
+	switch {
+	case s.variant == "idempotent":
+		s.counts[o.Item] = int(index)
+	case s.variant == "stale read":
+		s.counts[o.Item] = o.Count
+	case o.Count == 0:
+		delete(s.counts, o.Item)
+	default:
+		s.counts[o.Item] += o.Count
+	}
+	if s.unsaved != nil {
+		s.unsaved[o.Item] = true
+	}
+	return []any{"\xff" + o.Item, s.counts[o.Item], s.write()}
+}
+
+func (s *stock) snapshot() (func(*Sink) error, error) {
+	counts := maps.Clone(s.counts)
+	switch s.variant {
+	case "live snapshot", "idempotent":
+		counts = s.counts
+	case "loses an item":
+		delete(counts, "c")
+	case "prunes":
+		delete(s.counts, "c")
+	case "saves only changes":
+		maps.DeleteFunc(counts, func(item string, _ int) bool { return s.unsaved != nil && !s.unsaved[item] })
+		s.unsaved = map[string]bool{}
+	case "saves only fresh items":
+		if time.Now().After(bestBefore) {
+			clear(counts)
+		}
+	case "cancels":
+		return (*Sink).Cancel, nil
+	}
+	return func(w *Sink) error { return gob.NewEncoder(w).Encode(counts) }, nil
+}
+
+func (s *stock) restore(r io.ReadCloser) error {
+	if s.variant != "merges" {
+		clear(s.counts)
+	}
+	err := gob.NewDecoder(r).Decode(&s.counts)
+	if s.variant == "restores past the disk" {
+		return err
+	}
+	return errors.Join(err, s.write())
+}
+
+func TestCorrectFSMsPass(t *testing.T) {
+	for _, variant := range []string{"plain", "on disk", "idempotent", "ticker"} {
+		t.Run(variant, func(t *testing.T) { stockFSM(variant).Test(t, Seeds(depth.Count(3, 200))) })
+	}
+}
+
+// auditStock returns the first finding in 20 seeds.
+func auditStock(t *testing.T, variant string) (finding string) {
+	for seed := uint64(0); seed < 20 && finding == ""; seed++ {
+		a, script := stockFSM(variant).newAuditor(seed, newProbe(), t.TempDir()), randomScript(seed)
+		if finding = a.auditClock(t, script); finding == "" {
+			finding = a.try(a.treatments(), script)
+		}
+	}
+	return finding
+}
+
+// Each treatment has a mistake that all the earlier ones miss. Later ones may build on it, and so find it too.
+func TestEachTreatmentFindsItsMistake(t *testing.T) {
+	variants := []string{
+		"map order", "clock", "prunes", "forgets the disk", "loses an item", "restores past the disk",
+		"saves only changes", "merges", "live snapshot", "saves only fresh items",
+	}
+	list := (&auditor{abilities: inLibrary | onDisk | withClock}).treatments()
+	if len(list) != len(variants) {
+		t.Fatalf("there are %d treatments", len(list))
+	}
+
+	for i, variant := range variants {
+		headline, evidence, _ := strings.Cut(auditStock(t, variant), "\n")
+		want := strings.ReplaceAll(list[i].finding, "Save", "Snapshot")
+		if !strings.HasSuffix(headline, want) || strings.Count(evidence, "Apply(") > 4 {
+			t.Errorf("%s: got %s\n%s\nwant %q, with few calls", variant, headline, evidence, want)
+		}
+	}
+}
+
+func TestFSMReports(t *testing.T) {
+	var reports []string
+	for _, variant := range []string{
+		"merges", "live snapshot", "saves only fresh items", "restores past the disk",
+		"stale read", "cancels", "modifies commands", "private result",
+	} {
+		lines := strings.Split(auditStock(t, variant), "\n")
+		isStackFrame := func(line string) bool { return strings.Contains(line, "_test.go:") }
+		reports = append(reports, fmt.Sprintln(strings.Join(slices.DeleteFunc(lines, isStackFrame), "\n")))
+	}
+	golden.Check(t, "testdata/fsm.txt", strings.Join(reports, "\n"))
+}
