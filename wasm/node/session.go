@@ -146,8 +146,8 @@ func (s *session) importSnapshot(id uint32, snapshot string, mode core.ImportMod
 	}
 
 	// No holder of the snapshot's locks would ever release them.
-	for _, id := range lockLeases(state) {
-		_, _ = state.Apply(0, kv.LeaseRevokeRequest{ID: id}) // it exists
+	for _, lease := range lockLeases(state) {
+		_, _ = state.Apply(0, kv.LeaseRevokeRequest{ID: lease}) // it exists
 	}
 	s.core.Import(uint64(id), state, mode)
 }

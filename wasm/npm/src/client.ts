@@ -2,7 +2,7 @@ import { type Connect, type Connection, nextId } from "./connection.ts";
 import { isWatchResponse } from "./decode.ts";
 import { CANCEL, type Call, encode, NEXT } from "./encode.ts";
 import { realEnvironment } from "./environment.ts";
-import { OutcomeUnknownError, UnavailableError } from "./errors.ts";
+import { LeaseNotFoundError, OutcomeUnknownError, UnavailableError } from "./errors.ts";
 import { sleep } from "./waits.ts";
 
 /** Receives the replies to a watch. */
@@ -48,9 +48,9 @@ export class Client {
   readonly #end = new AbortController();
   /** Aborted once the client is closed or has failed, with the error for new calls. */
   readonly ended = this.#end.signal;
-  readonly #disconnect = new AbortController();
-  /** Aborted with the same error once no reply can arrive any more. */
-  readonly disconnected = this.#disconnect.signal;
+  /** Whether the connection has ended, so that no reply can arrive. */
+  #isDisconnected = false;
+  #absence = new AbortController();
   readonly #delaysOfClose = new Set<Promise<unknown>>();
   /** What has ended the client, unless that was `close`. */
   failure: Error | undefined;
@@ -64,15 +64,25 @@ export class Client {
       reply: (id, reply) => client.#receive(id, reply),
       reset: (cause) => client.#reset(cause),
       stall: (error) => client.#abandonCalls(error),
+      leave: (reason) => {
+        const absence = client.#absence;
+        client.#absence = new AbortController();
+        absence.abort(new LeaseNotFoundError(reason));
+      },
       fail: (error) => {
         client.failure = error;
-        client.#disconnect.abort(error);
+        client.#disconnect(error);
         client.#end.abort(error);
         client.#abandonCalls(error);
         client.#endWatches(error);
       },
     });
     return client;
+  }
+
+  /** Is aborted once the store can no longer see this client, and so might give its current locks to others. */
+  get absent(): AbortSignal {
+    return this.#absence.signal;
   }
 
   /** Sends a call, and returns its reply, which may contain an error. */
@@ -88,15 +98,18 @@ export class Client {
     return signal ? reply.finally(() => signal.removeEventListener("abort", abort)) : reply;
   }
 
-  /**
-   * Sends a call that is harmless to repeat and must not get lost, even if the client is closed. It only waits for the
-   * first attempt, and never throws.
-   */
-  async cleanUp({ bytes }: Call): Promise<void> {
-    if (this.disconnected.aborted) return this.#connection.sendAfterClose?.(bytes);
-    await new Promise((resolve, reject) => this.#send({ bytes, isRepeatable: true, resolve, reject })).catch(
-      () => void this.cleanUp({ bytes, isRepeatable: true }),
-    );
+  /** Is like `call`, for one that is harmless to repeat, and works until `close` has ended the connection. */
+  callWhileClosing({ bytes }: Call): Promise<Uint8Array> {
+    return new Promise((resolve, reject) => {
+      if (this.#isDisconnected) reject(this.ended.reason);
+      else this.#send({ bytes, isRepeatable: true, resolve, reject });
+    });
+  }
+
+  /** Repeats a call until it has a reply, even after `close`. It only waits for the first attempt, and never throws. */
+  async cleanUp(call: Call): Promise<void> {
+    if (this.#isDisconnected) this.#connection.sendAfterClose?.(call.bytes);
+    else await this.callWhileClosing(call).catch(() => void this.cleanUp(call));
   }
 
   /** Keeps the connection open for `cleanUp` until `work` has settled, or for CLOSE_GRACE_MS after `close`. */
@@ -150,17 +163,24 @@ export class Client {
     if (this.#delaysOfClose.size > 0) {
       const settled = new AbortController();
       void Promise.allSettled(this.#delaysOfClose).then(() => settled.abort());
-      await sleep(CLOSE_GRACE_MS, [settled.signal, this.disconnected]);
+      await sleep(CLOSE_GRACE_MS, [settled.signal]);
     }
     await new Promise<void>((resolve) => {
       this.#onIdle = resolve;
       if (this.#calls.size === 0) resolve();
     });
 
-    this.#disconnect.abort(this.ended.reason);
+    this.#disconnect(this.ended.reason);
     this.#endWatches();
-    await this.#connection.close();
+    await this.#connection.close(
+      this.#delaysOfClose.size > 0 ? Promise.allSettled(this.#delaysOfClose) : undefined,
+    );
     if (this.failure) throw this.failure;
+  }
+
+  #disconnect(cause: Error): void {
+    this.#isDisconnected = true;
+    this.#absence.abort(cause);
   }
 
   /** Returns the ID of the call. */

@@ -1,8 +1,8 @@
 import { brandClasses } from "./brand.ts";
 
 /**
- * The base class of the store's errors. Except for OutcomeUnknownError and EncodingError, these errors mean that the
- * call didn't write anything.
+ * The base class of the store's errors. Except for OutcomeUnknownError, EncodingError, and a LockLostError from `lock`,
+ * these errors mean that the call didn't write anything.
  */
 export class StoreError extends Error {
   override name = "StoreError";

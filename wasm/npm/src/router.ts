@@ -39,6 +39,11 @@ export class Router {
     this.#node.send(this.#lastId, call);
   }
 
+  /** Passes a call to the node for no caller, and ignores the reply. */
+  sendOwnCall(call: Uint8Array): void {
+    this.send({ reply() {}, watches: new Map() }, 1, call);
+  }
+
   /** Passes a reply of the node to its caller. */
   reply(nodeId: number, reply: Uint8Array): void {
     const route = this.#routes.get(nodeId);

@@ -272,7 +272,7 @@ export class Store<T extends Data = string> {
     options: LockOptions & { ifAvailable?: false | undefined },
     work: (lock: Lock) => Result | Promise<Result>,
   ): Promise<Result>;
-  /** With `ifAvailable`, it returns undefined without running `work` if anybody holds or awaits the lock. */
+  /** With `ifAvailable`, it returns undefined without running `work` if the lock is taken. */
   lock<Result>(
     name: string,
     options: LockOptions & { ifAvailable?: boolean | undefined },
@@ -351,7 +351,8 @@ export class Store<T extends Data = string> {
    *
    * A store that has been written to needs `replace`. Unless you pass `exactCopy`, the snapshot's revisions are raised
    * above any that a client can have seen, in this store or in a lost one. A comparison with an earlier revision then
-   * fails, and watches throw CompactedError. Await the call before you write again, because it first has to read a Blob.
+   * fails, watches throw CompactedError, and all locks are lost, even one that the caller holds. Await the call before
+   * you write again, because it first has to read a Blob.
    */
   async importSnapshot(
     snapshot: Uint8Array | ArrayBuffer | Blob,
@@ -383,7 +384,7 @@ export class Store<T extends Data = string> {
    * `close` still releases it but throws the cause of the failure.
    *
    * The `signal` of each lock is aborted, and the lock is released once its function has returned. `close` waits up to a
-   * second for that.
+   * second for that, but the function can no longer use this handle.
    *
    * Other callers of `open` can keep using the same store. You won't lose data if your program exits without calling
    * `close`.
@@ -397,7 +398,11 @@ export class Store<T extends Data = string> {
       const reply = await this.#send(encode.txn(txn, leases), { signal }, ["signal"], asBytes);
       return reply.result() as TxnResult<Uint8Array>;
     };
-    return { store: this, name: this.#name, decode: this.#decode, client: this.#client, commit };
+    const holds: Handle<T>["holds"] = async (fence) => {
+      const call = encode.txn({ compare: [fence] });
+      return (this.#read(call, await this.#client.callWhileClosing(call)).result() as TxnResult<T>).succeeded;
+    };
+    return { store: this, name: this.#name, decode: this.#decode, client: this.#client, commit, holds };
   }
 
   #lease(id: bigint): Lease<T> {

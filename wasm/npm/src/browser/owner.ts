@@ -113,7 +113,7 @@ export class Owner {
 
   /** Passes a call to the node outside any session, and ignores the reply. */
   sendOwnCall(call: Uint8Array): void {
-    this.#router.send({ reply() {}, watches: new Map() }, 1, call);
+    this.#router.sendOwnCall(call);
   }
 
   #until(condition: () => boolean): Promise<void> {

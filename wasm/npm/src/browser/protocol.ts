@@ -19,8 +19,8 @@
 // know that a call without a reply was not executed, and send it to the next owner. A tab that is being unloaded or
 // frozen has no time for that. It only announces that it has left, so that later calls wait for the next owner.
 //
-// A page in the back/forward cache counts as gone. When it returns, it checks that the store is still the one that it
-// opened, and joins as a new client.
+// A page in the back/forward cache counts as gone, and gives up its locks of `Store.lock`. When it returns, it checks
+// that the store is still the one that it opened, and joins as a new client.
 //
 // Only a client that has been served can hold a lock of `Store.lock`. So a node frees those locks at its start if all
 // clients are still opening the store, which each shows with a Web Lock. Releases that lack it count as served.
@@ -57,19 +57,25 @@ export function openingLock(client: string): string {
   return `castaway-opening/${client}`;
 }
 
+/** Returns the name of a lock that a closed client holds while one of its functions might still be using a store's lock. */
+export function holdersLock(channel: string): string {
+  return `${channel}/holders`;
+}
+
 /** Returns an ID for a new client. It starts with the store's channel so that `findClients` can recognize it. */
 export function newClientId(channel: string): string {
   return `${channel}/${crypto.randomUUID()}`;
 }
 
-/** Returns the IDs of the clients that have a store open, and whether none of them has been served yet. */
-export async function findClients(channel: string): Promise<{ clients: string[]; areAllOpening: boolean }> {
+/** Returns the IDs of the clients that have a store open, and whether no client can hold one of its locks. */
+export async function findClients(channel: string): Promise<{ clients: string[]; freesLocks: boolean }> {
   const { held = [] } = await navigator.locks.query();
   const locks = held.map(({ name = "" }) => name);
   const clients = locks
     .filter((name) => name.startsWith(clientName(`${channel}/`)))
     .map((name) => name.slice(clientName("").length));
-  return { clients, areAllOpening: clients.every((client) => locks.includes(openingLock(client))) };
+  const areAllOpening = clients.every((client) => locks.includes(openingLock(client)));
+  return { clients, freesLocks: areAllOpening && !locks.includes(holdersLock(channel)) };
 }
 
 export interface Join {
@@ -88,7 +94,7 @@ export type Announcement =
   | { type: "elected" | "left" | "cleared" }
   | { type: "restart"; reason: string }
   /** A call of a client that has been closed. The owner's worker executes it, and doesn't reply. */
-  | { type: "call"; call: Uint8Array };
+  | { type: "call"; version: number; call: Uint8Array };
 
 export interface Batch {
   type: "batch";

@@ -15,11 +15,13 @@ import {
 } from "./errors.ts";
 import { isMissing, readIdentity, storesDirectory, whenClosed } from "./handles.ts";
 import { followLifecycle } from "./lifecycle.ts";
+import { holdLock } from "./locks.ts";
 import { findDirectory, isTaken } from "./names.ts";
 import { Presence } from "./presence.ts";
 import {
   type Announcement,
   BatchWriter,
+  holdersLock,
   type Join,
   PROTOCOL_VERSION,
   type StoreNames,
@@ -155,7 +157,12 @@ export class SharedConnection implements Connection {
     return this.#nextSession();
   }
 
-  async close(): Promise<void> {
+  async close(holders?: Promise<unknown>): Promise<void> {
+    if (holders) {
+      const ended = new AbortController();
+      void holders.then(() => ended.abort());
+      await holdLock(holdersLock(this.#names.channel), "shared", ended.signal).catch(() => {}); // they may end first
+    }
     if (this.#ended.signal.aborted) return;
     const closed = this.#candidate?.resign();
     this.#end(new UnavailableError("the store is closed"));
@@ -165,7 +172,7 @@ export class SharedConnection implements Connection {
 
   sendAfterClose(call: Uint8Array): void {
     const channel = new BroadcastChannel(this.#names.channel);
-    channel.postMessage({ type: "call", call } satisfies Announcement);
+    channel.postMessage({ type: "call", version: PROTOCOL_VERSION, call } satisfies Announcement);
     channel.close();
   }
 
@@ -229,6 +236,7 @@ export class SharedConnection implements Connection {
 
   #enterCache(): void {
     this.#endReason = CACHED;
+    this.#listener.leave?.(CACHED);
     this.#withdraw();
     this.#presence.leave();
   }

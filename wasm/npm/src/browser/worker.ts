@@ -16,6 +16,7 @@ import {
   type FromWorker,
   findClients,
   MAX_FILE_BYTES_IN_PAGE,
+  PROTOCOL_VERSION,
   type Serve,
   storeNames,
   type ToWorker,
@@ -80,7 +81,8 @@ async function start(directoryName: string): Promise<void> {
   // Clients learn now that the previous owner is gone, and keep their new calls until they are welcomed.
   const neededByOthers = deferred<void>();
   announcements.onmessage = ({ data }: MessageEvent<Announcement>) => {
-    if (data.type !== "join" && data.type !== "call") return;
+    const isOwnCall = data.type === "call" && data.version === PROTOCOL_VERSION;
+    if (data.type !== "join" && !isOwnCall) return;
     neededByOthers.resolve();
     void started.promise.then((owner) =>
       data.type === "join" ? owner.join(data) : owner.sendOwnCall(data.call),
@@ -90,12 +92,12 @@ async function start(directoryName: string): Promise<void> {
 
   const restart = (reason: string) =>
     announcements.postMessage({ type: "restart", reason } satisfies Announcement);
-  const [files, { clients, areAllOpening }] = await Promise.all([
+  const [files, { clients, freesLocks }] = await Promise.all([
     openFileSystem(directory, lock, { onSpace: () => restart("there is space for writes again") }),
     findClients(names.channel),
   ]);
   const isForPage = clients.length <= 1 && (await files.size()) <= MAX_FILE_BYTES_IN_PAGE;
-  post({ type: "opened", isForPage, freesLocks: areAllOpening });
+  post({ type: "opened", isForPage, freesLocks });
   if (isForPage) {
     pageFiles.resolve(files);
     void neededByOthers.promise.then(() => post({ type: "shared" }));
@@ -116,7 +118,7 @@ async function serve(
     if (lacksSpace(error)) restart(OUT_OF_SPACE);
     else stop(error);
   };
-  const [module, fileBytes, { clients, areAllOpening }] = await Promise.all([
+  const [module, fileBytes, { clients, freesLocks }] = await Promise.all([
     compiled.promise,
     files.size(),
     findClients(channel),
@@ -125,7 +127,7 @@ async function serve(
   const node = await startEngine(
     {
       module,
-      options: { ...options, freesLocks: areAllOpening },
+      options: { ...options, freesLocks },
       disk: admittingCalls(files.disk),
       fileBytes,
     },

@@ -13,6 +13,8 @@ export type StartNode = (options: NodeOptions, listener: NodeListener) => Promis
 interface Registry {
   /** The running nodes, by the result of `identify`. */
   nodes: Map<string, SharedNode>;
+  /** The nodes with a closed handle whose lock may still be in use, once for each such handle. */
+  withHolders: Set<{ identity: string }>;
   /** Resolves when all calls of `serialize` have ended. */
   idle: Promise<unknown>;
 }
@@ -20,7 +22,7 @@ interface Registry {
 function registry(): Registry {
   const globals = globalThis as Record<symbol, Registry | undefined>;
   const key = Symbol.for(`castaway.nodes.${PROTOCOL_VERSION}`);
-  globals[key] ??= { nodes: new Map(), idle: Promise.resolve() };
+  globals[key] ??= { nodes: new Map(), withHolders: new Set(), idle: Promise.resolve() };
   return globals[key];
 }
 
@@ -78,9 +80,11 @@ class SharedNode {
 
   /** Starts and registers the node, and returns its first connection. */
   async start(options: NodeOptions, listener: NodeListener, start: StartNode): Promise<Connection> {
-    // Nobody else can have the directory open, so nobody holds its locks.
+    // No other thread can have the directory open, so only a closed handle of this one could still hold a lock.
+    const identity = identify(options.dir);
+    const freesLocks = ![...registry().withHolders].some((node) => node.identity === identity);
     this.#node = await start(
-      { ...options, freesLocks: true },
+      { ...options, freesLocks },
       { reply: (id, reply) => this.#router.reply(id, reply), fail: (error) => this.#fail(error) },
     );
     if (this.#failure) throw this.#failure;
@@ -96,13 +100,25 @@ class SharedNode {
     this.#listeners.add(listener);
     return {
       send: (id, call) => this.#router.send(caller, id, call),
-      sendAfterClose: (call) => this.#router.send(caller, 1, call), // a node that has stopped ignores it
-      close: () => {
+      sendAfterClose: (call) =>
+        void serialize(async () => registry().nodes.get(this.#identity)?.sendOwnCall(call)),
+      close: (holders) => {
+        if (holders) {
+          const mark = { identity: this.#identity };
+          registry().withHolders.add(mark);
+          void holders.then(() => registry().withHolders.delete(mark));
+        }
+
         caller.reply = () => {};
         this.#router.cancelWatches(caller);
         return serialize(() => this.#disconnect(listener));
       },
     };
+  }
+
+  /** Passes a call to the node, and ignores the reply. */
+  sendOwnCall(call: Uint8Array): void {
+    this.#router.sendOwnCall(call);
   }
 
   async #disconnect(listener: NodeListener): Promise<void> {

@@ -31,9 +31,6 @@ type KeyRange = Exclude<Keys, Data>;
 /** Returns a string with a character for each byte, so that IDs compare like their keys. */
 export const idOf = (key: Uint8Array): string => key.reduce((id, byte) => id + String.fromCharCode(byte), "");
 
-/** Stands for all ranges, since different ones may overlap. No key is empty. */
-const RANGES_ID = "";
-
 const firstList = (result: TxnResult<Uint8Array>) => result.responses[0] as ListResult<Uint8Array>;
 
 /** What one run of the caller's function has read, and what it wants to write. The maps are keyed by `idOf`. */
@@ -87,7 +84,7 @@ export class Attempt<T extends Data> {
 
   /** Returns the IDs of all that it has read. */
   readIds(): string[] {
-    return [...this.#reads.keys(), ...(this.#ranges.size > 0 ? [RANGES_ID] : [])];
+    return [...this.#reads.keys(), ...this.#ranges.keys()];
   }
 
   /** Reads a range, as the writes so far have changed it. */
@@ -144,7 +141,8 @@ export class Attempt<T extends Data> {
     const compare: Compare[] = [...(fence ? [fence] : []), ...this.#reads.values(), ...this.#ranges.values()];
     if (Math.max(compare.length, this.#writes.size) > MAX_KEYS)
       throw new InvalidRequestError(
-        `a transaction that writes can read ${MAX_KEYS} keys, including those it lists, and write ${MAX_KEYS}: split it up`,
+        `a transaction can check ${MAX_KEYS} reads and write ${MAX_KEYS} keys, but this one has ${compare.length} reads ` +
+          `(a fence, each range, and each listed key count) and ${this.#writes.size} writes: split it up`,
       );
 
     const success: Operation[] = [];

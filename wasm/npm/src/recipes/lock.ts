@@ -5,12 +5,17 @@ import { realEnvironment } from "../environment.ts";
 import { LeaseNotFoundError, LockLostError } from "../errors.ts";
 import type { Lease } from "../lease.ts";
 import { takeTurn } from "../turns.ts";
-import type { Data, Fence, Lock, LockOptions } from "../types.ts";
+import type { Data, Fence, Lock, LockOptions, TxnResult } from "../types.ts";
 import { MAX_DELAY_MS, onAbort, sleep, unlessAborted } from "../waits.ts";
 import { live } from "./live.ts";
 import { type Handle, untilAnswered } from "./retry.ts";
 
 const KEY_GONE = "its lease has ended, or its key was deleted, as a restore does";
+const NOT_RENEWED = "its lease wasn't renewed in time";
+
+const timeUntil = (time: number) => Math.max(0, time - realEnvironment.performance.now());
+const lossDueTo = (cause: Error) =>
+  new LockLostError(`the lock is no longer held: ${cause.message}`, { cause });
 
 /** Implements `Store.lock`. */
 export async function lock<Result>(
@@ -69,35 +74,36 @@ class Place {
   readonly #handle: Handle<Uint8Array>;
   readonly #prefix: string;
   readonly #lease: Lease<Data>;
+  /** Until this time on `performance`'s clock, the lease is certain to run. */
+  #safeUntil = 0;
 
   constructor(handle: Handle<Uint8Array>, prefix: string, lease: Lease<Data>, callerSignal?: AbortSignal) {
     this.#handle = handle;
     this.#prefix = prefix;
     this.#lease = lease;
 
-    const { ended, disconnected } = handle.client;
-    const unlinks = [
-      onAbort([disconnected], (reason) => this.#lose(reason as Error)),
-      onAbort([callerSignal, this.lost, ended], (reason) => this.#stopped.abort(reason)),
-    ];
-    onAbort([this.#ended.signal], () => unlinks.map((unlink) => unlink()));
+    const { ended, absent } = handle.client;
+    const unlinkLost = onAbort([absent], (reason) => this.#lose(reason as Error));
+    const unlinkStopped = onAbort([callerSignal, this.lost, ended], (reason) => this.#stopped.abort(reason));
+    for (const unlink of [unlinkLost, unlinkStopped]) onAbort([this.#ended.signal], unlink);
   }
 
-  /** Joins the queue and waits for the lock, or for the end of the lease. With `ifEmpty`, it joins no other callers. */
-  async reachFront(ifEmpty: boolean): Promise<Fence | "taken" | "expired"> {
+  /** Joins the queue and waits for the lock, or for the end of the lease. `ifAvailable` only joins an empty queue. */
+  async reachFront(ifAvailable: boolean): Promise<Fence | "taken" | "expired"> {
     const { signal } = this;
     const key = this.#prefix + this.#lease.id;
+    const hasJoinedBefore = { compare: [{ key, lease: this.#lease.id }] }; // in an attempt without a response
     const join = {
-      compare: ifEmpty ? [{ key: { prefix: this.#prefix }, createRevision: 0 }] : [],
+      compare: ifAvailable ? [{ key: { prefix: this.#prefix }, createRevision: 0 }] : [],
       success: [{ put: key, value: "", lease: this.#lease.id }], // a second put keeps the key's createRevision
-      failure: [{ compare: [{ key, lease: this.#lease.id }] }], // an attempt without a response may have joined
+      failure: [hasJoinedBefore],
     };
 
     try {
-      const joined = await untilAnswered(this.#handle, signal, () =>
-        this.#handle.store.txn(join, { signal }),
-      );
-      if (joined.responses.some((response) => response.type === "txn" && !response.succeeded)) return "taken";
+      const send = () => this.#handle.store.txn(join, { signal });
+      const { succeeded, responses } = await untilAnswered(this.#handle, signal, send);
+      if (!succeeded && !(responses[0] as TxnResult<Uint8Array>).succeeded) return "taken";
+
       return await new Promise<Fence>((resolve, reject) => {
         onAbort([signal], reject);
         this.#follow(key, resolve).catch((error) => this.#lose(error));
@@ -115,33 +121,36 @@ class Place {
    */
   async renew(lifeMs: number, askedAt: number): Promise<void> {
     const { signal } = this.#ended;
-    const { performance, setTimeout, clearTimeout } = realEnvironment;
-    const expire = () => this.#lose(new LeaseNotFoundError("its lease wasn't renewed in time"));
-    const expireAfterLife = (start: number) =>
-      setTimeout(expire, Math.max(0, start + lifeMs - performance.now()));
+    const expire = () => this.#lose(new LeaseNotFoundError(NOT_RENEWED));
+    this.#safeUntil = askedAt + lifeMs;
 
-    let deadline = expireAfterLife(askedAt);
-    while (!signal.aborted) {
-      await sleep(lifeMs / 3, [signal]);
+    for (let sentAt = askedAt; !signal.aborted;) {
+      const deadline = realEnvironment.setTimeout(expire, timeUntil(this.#safeUntil));
       try {
-        const start = performance.now();
+        await sleep(timeUntil(sentAt + lifeMs / 3), [signal]);
+        sentAt = realEnvironment.performance.now();
         await untilAnswered(this.#handle, signal, () => this.#lease.keepAlive({ signal }));
-        clearTimeout(deadline as never);
-        deadline = expireAfterLife(start);
+        this.#safeUntil = sentAt + lifeMs;
       } catch (error) {
         if (error instanceof LeaseNotFoundError) this.#lose(error); // after any other, the next renewal may be in time
+      } finally {
+        realEnvironment.clearTimeout(deadline as never);
       }
     }
-    clearTimeout(deadline as never);
   }
 
-  /** Throws unless the lock has been held until now. The news of a loss may still be on its way, so it asks the store. */
+  /** Throws if the lock has been lost by now. The news of that may still be on its way, so it asks the store. */
   async confirm(fence: Fence): Promise<void> {
-    const signal = this.lost;
-    // If the store can't answer, as while it's being closed, the deadline of the renewals decides.
-    const answer = await this.#handle.store.txn({ compare: [fence] }, { signal }).catch(() => undefined);
-    if (answer?.succeeded === false) this.#lose(new LeaseNotFoundError(KEY_GONE));
-    throwIfAborted(signal);
+    if (timeUntil(this.#safeUntil) === 0) this.#lose(new LeaseNotFoundError(NOT_RENEWED)); // timers may be late
+    throwIfAborted(this.lost);
+    this.#ended.abort();
+
+    // A lease that expires while the answer is delayed has lasted long enough.
+    const isHeld = await this.#handle.holds(fence).catch(() => true);
+    if (isHeld || timeUntil(this.#safeUntil) === 0) return;
+    const loss = lossDueTo(new LeaseNotFoundError(KEY_GONE));
+    this.#stopped.abort(loss);
+    throw loss;
   }
 
   leave(): Promise<void> {
@@ -162,7 +171,7 @@ class Place {
 
   #lose(cause: Error): void {
     if (this.#ended.signal.aborted) return;
-    this.#lost.abort(new LockLostError(`the lock is no longer held: ${cause.message}`, { cause }));
+    this.#lost.abort(lossDueTo(cause));
     this.#ended.abort();
   }
 }

@@ -4,7 +4,7 @@ import type { Decoding } from "../decode.ts";
 import type { TtlLeases } from "../encode.ts";
 import { OutcomeUnknownError, UnavailableError } from "../errors.ts";
 import type { Store } from "../store.ts";
-import type { Data, Transaction, TxnResult } from "../types.ts";
+import type { Data, Fence, Transaction, TxnResult } from "../types.ts";
 
 /** A store, with the facts that its methods don't tell. */
 export interface Handle<T extends Data> {
@@ -12,13 +12,15 @@ export interface Handle<T extends Data> {
   /** The same for all objects in this process that share the store. */
   name: string;
   decode: Decoding<T>;
-  client: Pick<Client, "ended" | "disconnected" | "failure" | "cleanUp">;
+  client: Pick<Client, "ended" | "absent" | "failure" | "cleanUp">;
   /** Is like `store.bytes.txn`, and grants the leases in the same write. */
   commit(
     txn: Transaction,
     leases: TtlLeases,
     signal: AbortSignal | undefined,
   ): Promise<TxnResult<Uint8Array>>;
+  /** Checks a fence, even while the store is being closed. */
+  holds(fence: Fence): Promise<boolean>;
 }
 
 /**

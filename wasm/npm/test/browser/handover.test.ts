@@ -324,11 +324,11 @@ describe("a lock stays", () => {
     expect(await countLocks(owner)).toBe(1);
   });
 
-  test("when its page returns from the back/forward cache", async () => {
-    const page = await tab("cached");
+  test("if the store is reopened while its function outlasts close", async () => {
+    const page = await tab("outlasting");
     await takeLock(page);
-    await enterCache(page);
-    await leaveCache(page);
+    await page.evaluate(() => db.close());
+    await openStore(page, "outlasting");
     expect(await countLocks(page)).toBe(1);
   });
 
@@ -341,6 +341,30 @@ describe("a lock stays", () => {
     );
     expect(await countLocks(page)).toBe(1);
   });
+});
+
+test("a holder whose page enters the back/forward cache is told at once that it has lost the lock", async () => {
+  const page = await tab("cached");
+  const holder = await page.evaluateHandle(
+    () =>
+      new Promise<{ signal: AbortSignal }>((onHeld) => {
+        void errorOf(
+          db.lock(
+            "job",
+            { ttl: 3600 },
+            (lock) =>
+              new Promise((end) => {
+                lock.signal.addEventListener("abort", end);
+                onHeld(lock);
+              }),
+          ),
+        );
+      }),
+  );
+  await enterCache(page);
+  expect(await holder.evaluate(({ signal }) => signal.reason.name)).toBe("LockLostError");
+  await leaveCache(page);
+  expect(await page.evaluate(() => db.lock("job", { ttl: 3600 }, () => "free"))).toBe("free");
 });
 
 test.for(["in the page", "in the worker", "yet to start"])(

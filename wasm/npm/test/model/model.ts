@@ -26,6 +26,8 @@ export interface Tab {
   /** Counts the events that may make a call fail, and for how long the tab has been cut off. */
   mishaps: number;
   cutOffMs: number;
+  /** Counts the times that it has given up on its responses. */
+  stalls: number;
   lastList: string | undefined;
 }
 
@@ -54,8 +56,8 @@ interface Holder extends Call {
   mayLose: boolean;
   /** Set by a restore or a new start, of which a holder only learns from a message. */
   isFreed?: boolean;
-  /** What its function has thrown, and whether the lock was already lost when the function ended. */
-  end?: { error: Error | undefined; wasLost: boolean };
+  /** What its function has thrown, whether the lock was lost by then, and the tab's state at that time. */
+  end?: { error: Error | undefined; wasLost: boolean; wasTold: boolean; stalls: number; cutOffMs: number };
 }
 
 const format = (kvs: { key: string; value: string }[]) => kvs.map((kv) => `${kv.key}=${kv.value}`).join(" ");
@@ -98,7 +100,7 @@ export class Model {
   /** Opens a handle, which follows all keys from then on. The first two are in one process. */
   async open(index: number): Promise<Tab> {
     const { db, link } = await this.world.open(index < 2 ? "shared" : "separate");
-    const tab: Tab = { db, link, isClosing: false, mishaps: 0, cutOffMs: 0, lastList: undefined };
+    const tab: Tab = { db, link, isClosing: false, mishaps: 0, cutOffMs: 0, stalls: 0, lastList: undefined };
     this.tabs[index] = tab;
 
     const followLists = async () => {
@@ -188,8 +190,12 @@ export class Model {
       });
       await this.#waitAtGate(holder);
 
-      const wasLost = !holds(this.#state, name, lock.fence) || lock.signal.reason instanceof LockLostError;
-      holder.end = { error: throws ? new Error("its own") : undefined, wasLost };
+      const [wasLost, wasTold] = [
+        !holds(this.#state, name, lock.fence),
+        lock.signal.reason instanceof LockLostError,
+      ];
+      const { stalls, cutOffMs } = tab;
+      holder.end = { error: throws ? new Error("its own") : undefined, wasLost, wasTold, stalls, cutOffMs };
       if (holder.end.error) throw holder.end.error;
       return "done";
     };
@@ -309,7 +315,7 @@ export class Model {
   #checkHolder(holder: Holder): void {
     const { id, tab, name, lock, end, outcome } = holder;
     // A renewal is due after a third of the ttl, so the rest is how long it may be delayed.
-    if (!outcome) holder.mayLose ||= tab.cutOffMs - holder.cutOffBefore >= (2 * TTL_MS) / 3;
+    if (!end) holder.mayLose ||= tab.cutOffMs - holder.cutOffBefore >= (2 * TTL_MS) / 3;
     if (!lock) {
       if (outcome?.error) expect(tab.isClosing && outcome.error).toBeInstanceOf(UnavailableError);
       else if (outcome) expect(holder.isAlone, `${id} is refused a free lock`).toBe(false);
@@ -328,7 +334,7 @@ export class Model {
       expect(isConnected(tab), `${id} hangs`).toBe(false);
     } else if (end.error) {
       expect(outcome.error).toBe(end.error);
-    } else if (end.wasLost && tab.mishaps === holder.mishapsBefore) {
+    } else if (end.wasTold || (end.wasLost && tab.stalls === end.stalls && tab.cutOffMs === end.cutOffMs)) {
       expect(outcome.error, `${id} has lost its lock`).toBeInstanceOf(LockLostError);
     } else if (!isTold) {
       expect(outcome).toEqual({ value: "done" });

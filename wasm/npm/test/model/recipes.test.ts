@@ -37,6 +37,7 @@ function step<Args extends unknown[]>(
 /** Fails the tab's calls. They may still be executed later, unless it starts a new session. */
 function stall(tab: Tab, rejoins = false): void {
   tab.mishaps++;
+  tab.stalls++;
   tab.link.listener.stall(new UnavailableError("the owner doesn't respond"));
   if (rejoins) tab.link.reset();
 }
@@ -56,6 +57,7 @@ async function close(m: Model, tab: Tab): Promise<void> {
 
 async function crash(m: Model, tab: Tab): Promise<void> {
   m.noteEnd(tab, true);
+  tab.stalls++;
   tab.link.end();
   tab.link.listener.fail(new UnavailableError("the tab has crashed"));
 }
@@ -194,3 +196,19 @@ test("concurrent transactions need a linear amount of work, in whatever order th
     ),
     runs(10),
   ));
+
+test("a holder whose lease was granted late renews it in time", async () => {
+  using world = new World();
+  await world.startNode(true);
+  const { db, link } = await world.open("shared");
+
+  link.allowance = 0;
+  const holding = db.lock(
+    "l",
+    { ttl: 30 },
+    () => new Promise((resolve) => world.clock.setTimeout(resolve, 60_000)),
+  );
+  await world.pass(25_000);
+  link.allowance = Infinity;
+  await expect(world.finish(holding)).resolves.toBeUndefined();
+});

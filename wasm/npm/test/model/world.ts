@@ -34,7 +34,7 @@ export class Link {
     return {
       send: (id, call) => this.#queue.push(() => this.#router.send(this.#caller, id, call)),
       close: async () => this.end(),
-      sendAfterClose: (call) => this.#router.send({ reply() {}, watches: new Map() }, 1, call),
+      sendAfterClose: (call) => this.#world.router.sendOwnCall(call),
     };
   }
 

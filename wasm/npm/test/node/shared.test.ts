@@ -2,7 +2,7 @@
 import { cpSync, symlinkSync } from "node:fs";
 import path from "node:path";
 import { afterAll, expect, test } from "vitest";
-import { open, UnavailableError } from "../../src/node/index.ts";
+import { LockLostError, open, type Store, UnavailableError } from "../../src/node/index.ts";
 import { testArchive } from "../install.ts";
 import { Project } from "./project.ts";
 
@@ -41,6 +41,21 @@ test("a lock doesn't outlive its process", () => {
       console.log(await db.lock("l", { ttl: 600, ifAvailable: true }, ${work}));`);
   lock("() => process.exit()");
   expect(lock(`() => "free"`)).toBe("free\n");
+});
+
+test("a function that outlasts its handle keeps the lock when the directory is reopened", async () => {
+  const dir = project.path("outlasting");
+  const tryLock = (db: Store) => db.lock("l", { ttl: 600, ifAvailable: true }, () => "free");
+  const first = await open(dir);
+  let second!: Store;
+  const holding = first.lock("l", { ttl: 600 }, async () => {
+    await first.close();
+    second = await open(dir);
+    expect(await tryLock(second)).toBeUndefined();
+  });
+  await expect(holding).rejects.toThrow(LockLostError);
+  expect(await second.lock("l", { ttl: 600 }, () => "free")).toBe("free");
+  await second.close();
 });
 
 test("the watch of a closed store does not keep the process alive", () => {
