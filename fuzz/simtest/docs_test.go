@@ -63,7 +63,8 @@ func TestGuide(t *testing.T) {
 	lostState, _ := goTest(strings.NewReplacer("return string(state)", `_ = state; return "{}"`), "-run Votes")
 	output += failures + lostState
 
-	shown := slices.Concat(codeBlocks(t, guide, "text"), codeBlocks(t, "docs/test/state-machines.md", "text"))
+	// tools/compat/fsm checks the first output in the guide on state machines.
+	shown := slices.Concat(codeBlocks(t, guide, "text"), codeBlocks(t, "docs/test/state-machines.md", "text")[1:])
 	isSummary := func(block string) bool { return strings.Contains(block, "simtest:") }
 	summary := slices.IndexFunc(codeBlocks(t, "README.md", "text"), isSummary)
 	shown = append(shown, codeBlocks(t, "README.md", "text")[summary])

@@ -8,6 +8,7 @@ import (
 	"maps"
 	"math/rand/v2"
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -15,6 +16,10 @@ import (
 
 	"github.com/castaway-kv/castaway/internal/testutil/depth"
 	"github.com/castaway-kv/castaway/internal/testutil/golden"
+	"github.com/castaway-kv/castaway/kv/machine"
+	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/unit"
+	"github.com/castaway-kv/castaway/raftsim/workload"
 )
 
 // stock counts items, and saves them in a file. variant selects a mistake, or an unusual way to be correct.
@@ -197,4 +202,87 @@ func TestFSMReports(t *testing.T) {
 		reports = append(reports, fmt.Sprintln(strings.Join(slices.DeleteFunc(lines, isStackFrame), "\n")))
 	}
 	golden.Check(t, "testdata/fsm.txt", strings.Join(reports, "\n"))
+}
+
+// TestMistaken fails, for TestVerdictsOnMachines, if BUG names a mistake.
+func TestMistaken(t *testing.T) {
+	bug, ok := os.LookupEnv("BUG")
+	switch {
+	case !ok:
+	case bug == "deadlines from Now", bug == "unknown commands":
+		Run(t, tokenConfig(bug), Seeds(3))
+	case bug == "fatal":
+		f := stockFSM("plain")
+		f.State = func(*stock) any { t.Fatal("wrong"); return nil }
+		f.Test(t)
+	default:
+		stockFSM(bug).Test(t, Seeds(3))
+	}
+}
+
+func TestVerdictsOnMachines(t *testing.T) {
+	for bug, want := range map[string]string{
+		"rejects all":        "nothing was tested",
+		"clock":              `fsm_test.go:\d+: seed 0: ` + clockFinding + `(?s:.*)To reproduce: .*-castaway.seed=0`,
+		"fatal":              `State\(\) calls runtime.Goexit`,
+		"deadlines from Now": clockFinding,
+		"unknown commands":   "nothing was tested, because no command changed",
+	} {
+		out, _ := runInjected(t, bug, "^TestMistaken$")
+		if !regexp.MustCompile(want).MatchString(out) || crashLine.MatchString(out) {
+			t.Errorf("%s: there is no %s in\n%s", bug, want, out)
+		}
+	}
+
+	out, _ := runInjected(t, "merges", "^TestMistaken$", "-castaway.seeds=20", "-castaway.shard=1/2", "-test.v")
+	if strings.Contains(out, "seed=0") || !strings.Contains(out, "seed=1") {
+		t.Errorf("the second shard prints\n%s", out)
+	}
+}
+
+// tokens is a state machine for Run that expires tokens by its own clock. Its snapshots lose the field issued.
+type tokens struct {
+	deadline string
+	issued   int
+}
+
+func (m *tokens) Apply(command string) string {
+	if deadline, ok := strings.CutPrefix(command, "issue "); ok {
+		m.deadline = deadline
+		m.issued++
+	} else if deadline, err := time.Parse(time.RFC3339, m.deadline); err == nil && deadline.Before(time.Now()) {
+		m.deadline = ""
+	}
+	return ""
+}
+
+func (m *tokens) Query(string) string         { return m.deadline }
+func (m *tokens) Save() string                { return m.deadline }
+func (m *tokens) Clone() machine.StateMachine { return new(*m) }
+
+func (*tokens) Restore(state string) (machine.StateMachine, error) {
+	return &tokens{deadline: state}, nil
+}
+
+func tokenConfig(variant string) func(uint64) raftsim.Config {
+	command := func(turn *raftsim.Turn, n int) string {
+		if variant == "unknown commands" || (variant == "deadlines from Now" && n%2 == 0) {
+			return "expire"
+		}
+		return "issue " + Now(turn).Add(time.Second).Format(time.RFC3339)
+	}
+	return func(seed uint64) raftsim.Config {
+		c := raftsim.DefaultConfig(3)
+		c.Seed, c.Machine = seed, &tokens{}
+		c.Clients = []raftsim.Client{{Name: "ann", Workload: &workload.Commands{Command: command}, Timeout: unit.Second}}
+		return c
+	}
+}
+
+func TestFieldsThatNoResultShowsAreNamed(t *testing.T) {
+	r := runner{config: tokenConfig("never expires")}
+	w, err := simulate(new(r.newCase(0)), newProbe())
+	if got := r.newMachineSubject(0, newProbe()).unsavedFields(w); err != nil || !slices.Equal(got, []string{"m.issued"}) {
+		t.Errorf("got %v, %v", got, err)
+	}
 }
