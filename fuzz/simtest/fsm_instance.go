@@ -185,7 +185,8 @@ func (x *fsmInstance[M, C]) executeOpen(s step) string {
 
 // useSnapshot executes a statement that begins with a snapshot.
 func (x *fsmInstance[M, C]) useSnapshot(s statement) {
-	switch persist := x.snapshot(); s {
+	persist := x.snapshot()
+	switch s {
 	case snapshotAside:
 		persist()
 	case restoreFresh:

@@ -91,7 +91,7 @@ const checkedTicket = 2
 // a salvage can tell whether it has seen all earlier changes.
 func ticketOf(request kv.Request, state *machine.Machine) uint64 {
 	if _, isChange := request.(kv.AuthRequest); isChange {
-		return checkedTicket + uint64(new(state.Auth()).Revision())
+		return checkedTicket + new(state.Auth()).Revision()
 	}
 	return checkedTicket
 }

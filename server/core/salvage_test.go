@@ -213,12 +213,14 @@ func TestSalvageWithUsers(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			h := open(t, Config{EtcdSchedule: true})
 			for _, request := range []kv.Request{
-				add(auth.Root), grant(auth.Root, auth.Root), add("ann"), kv.AuthRequest{Action: kv.RoleAdd, Role: "r"},
+				add(auth.Root), grant(auth.Root, auth.Root), add("ann"),
+				kv.AuthRequest{Action: kv.RoleAdd, Role: "r"},
 				kv.AuthRequest{
 					Action: kv.RoleGrantPermission, Role: "r",
 					Permission: kv.Permission{Access: kv.WriteAccess, Span: kv.Prefix("a")},
 				},
-				grant("ann", "r"), kv.AuthRequest{Action: kv.AuthEnable},
+				grant("ann", "r"),
+				kv.AuthRequest{Action: kv.AuthEnable},
 			} {
 				h.do(request)
 			}
