@@ -336,16 +336,19 @@ func (c *Checker) search(ops []porcupine.Operation, maxSteps int64) (linearize.R
 		return int64(bytesPerState + len(ops)/8 + c.size(p.(*partialLinearization).state))
 	}
 
+	// Porcupine calls the model in its own goroutine, where a panic would end the process.
+	catchPanic := func() {
+		panicked = cmp.Or(recover(), panicked)
+		stopped = stopped || panicked != nil || c.exhausted()
+	}
+
 	m := c.model
 	m.Step = func(from, input, output any) (ok bool, next any) {
 		stopped = stopped || c.budget.Steps-start >= maxSteps || !c.spend()
 		if stopped {
 			return false, nil
 		}
-		defer func() {
-			panicked = recover()
-			stopped = panicked != nil || c.exhausted()
-		}()
+		defer catchPanic()
 
 		if ok, next = c.model.Step(from, input, output); ok {
 			c.bytes += cacheEntryBytes(next)
@@ -357,11 +360,18 @@ func (c *Checker) search(ops []porcupine.Operation, maxSteps int64) (linearize.R
 		return ok, next
 	}
 	m.Equal = func(p, q any) bool {
+		defer catchPanic()
 		equal := c.model.Equal(p, q)
 		if equal {
 			c.bytes -= cacheEntryBytes(p) // the state is already cached: refund its memory
 		}
 		return equal
+	}
+	if m.Hash != nil {
+		m.Hash = func(p any) uint64 {
+			defer catchPanic()
+			return c.model.Hash(p)
+		}
 	}
 
 	ok := porcupine.CheckOperations(m, ops)

@@ -53,15 +53,30 @@ func TestPorcupineLimits(t *testing.T) {
 }
 
 func TestPorcupinePanicReachesCaller(t *testing.T) {
-	defer func() {
-		if p := recover(); p != "step" {
-			t.Errorf("recovered %v", p)
-		}
-	}()
-	m := linearize.Model[int, int, int]{Step: func(int, int, *int) (int, bool) { panic("step") }}
-	ForModel(m, []linearize.Event[int, int]{
-		{Outcome: linearize.Completed}, {Outcome: linearize.Completed},
-	}).Check(linearize.Options{})
+	type model = linearize.Model[int, int, int]
+	for name, breakModel := range map[string]func(*model){
+		"Step":  func(m *model) { m.Step = func(int, int, *int) (int, bool) { panic("Step") } },
+		"Equal": func(m *model) { m.Equal = func(int, int) bool { panic("Equal") } },
+		"Hash":  func(m *model) { m.Hash = func(int) uint64 { panic("Hash") } },
+		"Size":  func(m *model) { m.Size = func(int) int { panic([]string{"Size"}) } }, // a value without ==
+	} {
+		t.Run(name, func(t *testing.T) {
+			defer func() {
+				if p := recover(); !strings.Contains(fmt.Sprint(p), name) {
+					t.Errorf("recovered %v", p)
+				}
+			}()
+
+			// The last operation is impossible, so the search reaches the same state in two orders.
+			m := model{Step: func(_, in int, _ *int) (int, bool) { return 0, in == 0 }}
+			breakModel(&m)
+			ForModel(m, []linearize.Event[int, int]{
+				{Outcome: linearize.Completed},
+				{Outcome: linearize.Completed},
+				{Outcome: linearize.Completed, Input: 1},
+			}).Check(linearize.Options{})
+		})
+	}
 }
 
 func TestAgreement(t *testing.T) {
