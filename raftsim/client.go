@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/castaway-kv/castaway/internal/deep"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/auth"
 	"github.com/castaway-kv/castaway/kv/mvcc"
@@ -448,7 +449,7 @@ func (w *World) endAttempt(c *client, op record.Op, endEvent trace.Event) {
 	c.op = -1
 	// A workload sees only the results of its own requests, not those of Invoke actions.
 	if !c.isManual {
-		c.lastResult = &LastResult{op.Request, op.Called, op.Response, op.Err}
+		c.lastResult = &LastResult{deep.Copy(op.Request), op.Called, deep.Copy(op.Response), op.Err}
 	}
 	if c.watcher.resyncing {
 		// This was the read with which the client recovers from a compacted watch.

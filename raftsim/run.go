@@ -7,6 +7,7 @@ import (
 	"slices"
 	"sort"
 
+	"github.com/castaway-kv/castaway/internal/deep"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raft"
@@ -106,7 +107,7 @@ func (w *World) Result(index int) (kv.Response, error) {
 	op := w.record.Op(index)
 	switch op.Outcome {
 	case linearize.Completed:
-		return op.Response, nil
+		return deep.Copy(op.Response), nil
 	case linearize.Refused:
 		return nil, op.Err
 	default:
@@ -115,7 +116,7 @@ func (w *World) Result(index int) (kv.Response, error) {
 }
 
 // Schedule arranges for s.Action to run at the future time s.At, after any actions already due at that time. It also
-// adds s to the run's configuration so that the run stays reproducible.
+// adds a copy of s to the run's configuration so that the run stays reproducible.
 func (w *World) Schedule(s action.Scheduled) error {
 	if s.Action == nil || s.At <= w.now {
 		return errors.New("raftsim: an action can be scheduled only for the future")
@@ -135,7 +136,7 @@ func (w *World) Schedule(s action.Scheduled) error {
 
 	rest := w.config.Schedule[w.actionsDone:]
 	later := sort.Search(len(rest), func(i int) bool { return rest[i].At > s.At })
-	w.config.Schedule = slices.Insert(w.config.Schedule, w.actionsDone+later, s)
+	w.config.Schedule = slices.Insert(w.config.Schedule, w.actionsDone+later, deep.Copy(s))
 
 	w.armActionTimer()
 	w.skipEarlyTimers()

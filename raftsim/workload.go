@@ -1,6 +1,7 @@
 package raftsim
 
 import (
+	"github.com/castaway-kv/castaway/internal/deep"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/auth"
 	"github.com/castaway-kv/castaway/linearize"
@@ -174,7 +175,7 @@ func (w *World) pollWorkload(c *client) bool {
 	}
 
 	w.setClaim(c, t.Claim)
-	c.nextRequest = request
+	c.nextRequest = deep.Copy(request)
 
 	pause := t.Pause
 	// A workload with nothing to send must wait, so that virtual time advances.

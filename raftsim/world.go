@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/castaway-kv/castaway/internal/cow"
+	"github.com/castaway-kv/castaway/internal/deep"
 	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/internal/property"
 	"github.com/castaway-kv/castaway/kv/mvcc"
@@ -128,7 +129,7 @@ func New(c Config) (*World, error) {
 		w.addHost(raft.ID(i + 1))
 		w.queue.add(0, scheduledEvent{kind: doStart, member: raft.ID(i + 1)})
 	}
-	w.Driver().Reschedule(c.Schedule)
+	w.Driver().Reschedule(deep.Copy(c.Schedule))
 	for i := range c.Clients {
 		w.clients = append(w.clients, w.newClient(i))
 	}
@@ -357,8 +358,14 @@ func (w *World) CommittedStore() *mvcc.Store {
 	return best
 }
 
-// History returns all client operations so far. An operation that has no response yet has the outcome Unknown.
-func (w *World) History() linearize.History { return w.record.HistoryUntil(w.record.LogicalTime()) }
+// History returns a copy of all client operations so far. One that has no response yet has the outcome Unknown.
+func (w *World) History() linearize.History {
+	history := w.record.HistoryUntil(w.record.LogicalTime())
+	for i, op := range history {
+		history[i].Request, history[i].Response = deep.Copy(op.Request), deep.Copy(op.Response)
+	}
+	return history
+}
 
 // Record returns the record of what clients have observed and members have applied. The caller must not change it.
 func (w *World) Record() *record.Log { return &w.record }

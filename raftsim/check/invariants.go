@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/castaway-kv/castaway/internal/deep"
 	"github.com/castaway-kv/castaway/internal/property"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
@@ -157,7 +158,7 @@ func (v *invariantChecker) observe(logicalTime int64, opIndex int, op *record.Op
 			continue
 		}
 		for _, observe := range s.observers {
-			if why := observe(op.Request, response); why != "" {
+			if why := observe(deep.Copy(op.Request), deep.Copy(response)); why != "" {
 				s.setViolated(logicalTime, fmt.Sprintf("operation %d of %s %s", opIndex, op.Name, why), opIndex)
 				break
 			}
