@@ -21,6 +21,9 @@ func (w *World) runAction(a action.Action, statement, parts int) {
 		return
 	}
 
+	if w.affectsNoLink(a) {
+		w.reportNoEffect(w.running, "no member is on the other side")
+	}
 	w.discardQueuedData()
 	w.settle.restartAfter(w, a)
 }

@@ -124,6 +124,31 @@ func (w *World) resolveLinks(groupA, groupB []action.Target, oneWay bool) (s net
 	return s, trace.NoCause
 }
 
+// affectsNoLink reports whether a is a fault of the network that has no link to apply to.
+func (w *World) affectsNoLink(a action.Action) bool {
+	var s network.LinkSet
+	switch a := a.(type) {
+	case action.Partition:
+		s, _ = w.resolveLinks(a.A, a.B, false)
+	case action.Flap:
+		s, _ = w.resolveLinks(a.A, a.B, false)
+	case action.SetLink:
+		s, _ = w.resolveLinks(a.A, a.B, false)
+	case action.Ring:
+		return len(w.MemberIDs()) <= 3 // all of them are neighbors
+	default:
+		return false
+	}
+
+	// Isolating all members still cuts them off from those that join later.
+	for _, t := range append(w.targetsOf(s.B), action.NewMembers(w.config.Schedule)...) {
+		if s.B.Has(raft.ID(t)) && s.A != 1<<t {
+			return false
+		}
+	}
+	return true
+}
+
 // resolveSet converts group to a set of member IDs. If a target selects no member, the Cause says why.
 func (w *World) resolveSet(group []action.Target) (set network.MemberSet, cause trace.Cause) {
 	group, cause = w.resolveTargets(group)

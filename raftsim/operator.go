@@ -81,6 +81,7 @@ func (w *World) enqueueChange(a action.Reconfigure) {
 	o := &w.operator
 	if len(o.changes) == 0 {
 		o.startedAt = w.now
+		w.reportIfComplete(a, w.running)
 	}
 
 	o.changes = append(o.changes, a)
@@ -276,6 +277,16 @@ func (w *World) finishChange() {
 	o := &w.operator
 	o.changes = o.changes[1:]
 	o.startOver(w.now)
+	if len(o.changes) > 0 {
+		w.reportIfComplete(o.changes[0], origin{action: o.changes[0], at: w.now})
+	}
+}
+
+// reportIfComplete reports a change that has nothing to do when its turn comes, such as the promotion of a voter.
+func (w *World) reportIfComplete(change action.Reconfigure, o origin) {
+	if w.isChangeComplete(change) {
+		w.reportNoEffect(o, "those members had already been promoted or removed")
+	}
 }
 
 // startOver forgets the work on the previous change, because another one has become the first.

@@ -143,15 +143,16 @@ func (w *World) dropChange(change action.Reconfigure, cause trace.Cause, err err
 	w.reportSkip(origin{action: change, at: w.now}, e)
 }
 
-// isIdleRepair reports whether a was skipped only because things already are the way that it would leave them.
+// reportNoEffect reports that an action was executed but changes nothing. The event isn't part of the run's hash.
+func (w *World) reportNoEffect(o origin, why string) {
+	w.reportSkip(o, trace.Event{Kind: trace.ActionWithoutEffect, Action: o.action, Err: errors.New(why)})
+}
+
+// isIdleRepair reports whether a was skipped only because things already are the way that it would leave them. That
+// doesn't excuse resuming the leader, because a paused member never counts as the leader.
 func isIdleRepair(a action.Action, cause trace.Cause) bool {
-	switch a.(type) {
-	case action.Restart, action.Resume:
-		return cause == trace.CauseUp
-	case action.StopWatch:
-		return cause == trace.CauseNoWatch
-	}
-	return false
+	hasNothingToEnd := cause == trace.CauseUp || cause == trace.CauseNoWatch
+	return hasNothingToEnd && action.IsRepair(a) && a != action.Resume{Member: action.Leader}
 }
 
 const neverSynced = "this never happened, because the disk had nothing to sync"

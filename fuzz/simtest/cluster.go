@@ -45,6 +45,8 @@ type Cluster struct {
 	isBusy []bool
 	// faults counts the faults that were injected, and impossibleFaults those that Do has ignored.
 	faults, impossibleFaults int
+	// hasFoundNoLeader is set once Leader has returned 0.
+	hasFoundNoLeader bool
 	// violation is the failed check that has ended the test, or nil.
 	violation *runpage.Violation
 	// isUntested is set if the test has failed only because it tested nothing.
@@ -55,7 +57,7 @@ type Cluster struct {
 //
 // When the test ends, the cluster calls [Cluster.Recover], reads all keys, and checks the whole run.
 // If either those checks or the test itself failed, it prints the run as a scenario. The test also fails if
-// it tested nothing, because it never used the cluster or because all of its requests were refused.
+// it tested nothing, because it never used the cluster or because none of its requests got a response.
 //
 // # Property tests
 //
@@ -93,14 +95,17 @@ func New(t TB, members int, options ...Option) *Cluster {
 
 	// After a heartbeat, the followers know the leader too.
 	giveUpAt := 30 * config.Timing.Election.Max
-	c.await(func() bool { return c.Leader() != 0 || c.world.Now() >= min(giveUpAt, unit.MaxDuration/2) })
+	c.await(func() bool { return c.world.Leader() != 0 || c.world.Now() >= min(giveUpAt, unit.MaxDuration/2) })
 	c.sleep(config.Timing.Heartbeat)
 	return c
 }
 
 // Leader returns the leader with the highest term, or 0 if there is none. The leader might be cut off from the others.
-// The other methods take 0 to mean the leader, so you can always pass the result on.
-func (c *Cluster) Leader() int { return int(c.world.Leader()) }
+// The other methods take 0 to mean the leader, so you can pass the result on.
+func (c *Cluster) Leader() int {
+	c.hasFoundNoLeader = c.hasFoundNoLeader || c.world.Leader() == 0
+	return int(c.world.Leader())
+}
 
 // World returns the underlying simulation, in which you can inspect the members, their logs, and the history.
 func (c *Cluster) World() *raftsim.World { return c.world }
@@ -112,13 +117,18 @@ func (c *Cluster) Crash(member int) {
 }
 
 // Restart starts the given members from their disks. Without arguments, it restarts all members that are down.
+// Restart(0) fails the test, because a leader is never down. To restart a leader that you crash, save [Cluster.Leader]
+// first.
 func (c *Cluster) Restart(members ...int) {
 	c.t.Helper()
 	if len(members) == 0 {
 		c.Do(action.Restart{Member: action.AllMembers})
 	}
 	for _, member := range members {
-		c.Do(action.Restart{Member: target(member)})
+		// Under rapid, the test may be passing on a 0 from Leader, whose crash was ignored too.
+		if member != 0 || c.property == nil || !c.hasFoundNoLeader {
+			c.Do(action.Restart{Member: target(member)})
+		}
 	}
 }
 
@@ -136,35 +146,27 @@ func (c *Cluster) Heal() {
 }
 
 // Do injects any fault or repair from package [action], such as one drawn from [Cluster.Faults]. Except under rapid,
-// the test fails if the fault is impossible, such as crashing a member that is down.
+// the test fails if the fault is impossible or has no effect, such as crashing a member that is down or promoting a
+// voter.
 func (c *Cluster) Do(a action.Action) {
 	c.t.Helper()
 	c.awaitTurn()
-	cutsNothing := false
-	if p, ok := a.(action.Partition); ok && len(p.B) == 0 {
+	if p, ok := a.(action.Partition); ok && p.OneWay && len(p.B) == 0 { // a scenario has to name both sides
 		p.B = c.othersThan(p.A)
-		cutsNothing = len(p.B) == 0
-		if p.OneWay { // a scenario has to name both sides
-			a = p
-		}
+		a = p
 	}
 
-	switch {
-	case c.property != nil && (cutsNothing || c.isImpossible(a)): // it stays out of the scenario
+	if c.property != nil && c.isImpossible(a) { // it stays out of the scenario
 		c.impossibleFaults++
-	case cutsNothing:
-		c.t.Fatalf("simtest: %v cuts nothing, because no member is on the other side", a)
-	default:
-		c.do(a)
-		c.countFault(a)
+		return
 	}
+	c.do(a)
+	c.countFault(a)
 }
 
 // countFault counts a unless it's a repair, which succeeds even without a fault.
 func (c *Cluster) countFault(a action.Action) {
-	switch a.(type) {
-	case action.Heal, action.Restart, action.Resume, action.EndFaults, action.Settle:
-	default:
+	if _, settles := a.(action.Settle); !settles && !action.IsRepair(a) {
 		c.faults++
 	}
 }

@@ -172,6 +172,12 @@ func TestEndOfTest(t *testing.T) {
 		"only an unknown outcome": {nil, func(c *Cluster) {
 			c.Partition(c.Leader())
 			put(c)
+		}, false, "nothing was tested.*got no response"},
+		"unknown outcome and a read": {nil, func(c *Cluster) {
+			c.Partition(c.Leader())
+			put(c)
+			c.Recover()
+			_, _, _ = c.Get("k")
 		}, true, "1 of them without a response"},
 		"retry until healed": {nil, func(c *Cluster) {
 			c.Partition(1)
@@ -198,7 +204,14 @@ func TestEndOfTest(t *testing.T) {
 		"idle":         {nil, func(c *Cluster) { c.Sleep(time.Second) }, false, "nothing was tested.*no request"},
 		"only repairs": {nil, (*Cluster).Heal, false, "nothing was tested.*no fault"},
 		"all refused":  {nil, func(c *Cluster) { _ = c.Put("", "v") }, false, "nothing was tested.*key is not provided"},
-		"empty side":   {nil, func(c *Cluster) { c.Partition(1, 2, 3) }, false, "isolate S1 S2 S3 cuts nothing"},
+		"empty side":   {nil, func(c *Cluster) { c.Partition(1, 2, 3) }, false, "isolate S1 S2 S3: this had no effect"},
+		"Restart(0)": {nil, func(c *Cluster) {
+			lostWrite(c)
+			c.Restart(0)
+		}, false, "the leader is running: name a member"},
+		"promoted voter": {nil, func(c *Cluster) {
+			c.Do(action.Reconfigure{Promote: []action.Target{1}})
+		}, false, "promote S1: this had no effect"},
 		"impossible fault": {nil, func(c *Cluster) {
 			c.Crash(1)
 			c.Crash(1)
@@ -329,9 +342,14 @@ func TestFaultsAreSurvivable(t *testing.T) {
 		c := New(t, rapid.IntRange(1, 5).Draw(t, "members"))
 		var acknowledged []string
 		t.Repeat(map[string]func(*rapid.T){
-			"fault":   func(t *rapid.T) { c.Do(c.Faults().Draw(t, "fault")) },
-			"sleep":   func(*rapid.T) { c.Sleep(200 * time.Millisecond) },
-			"crash":   func(*rapid.T) { c.Crash(c.Leader()) },
+			"fault": func(t *rapid.T) { c.Do(c.Faults().Draw(t, "fault")) },
+			"sleep": func(*rapid.T) { c.Sleep(200 * time.Millisecond) },
+			"crash": func(*rapid.T) { c.Crash(c.Leader()) },
+			"reboot": func(*rapid.T) {
+				old := c.Leader()
+				c.Crash(old)
+				c.Restart(old)
+			},
 			"recover": func(*rapid.T) { c.Recover() },
 			"put": func(*rapid.T) {
 				key := fmt.Sprint(c.world.Now())
@@ -387,6 +405,11 @@ func TestProperty(t *testing.T) {
 			_ = New(t, 3, Check(neverWritten)).Put("k", "v")
 			New(t, 1)
 		},
+		"Restart(0)": func(t *rapid.T) {
+			c := New(t, 3)
+			c.Crash(0)
+			c.Restart(0)
+		},
 		"impossible faults": func(t *rapid.T) {
 			c := New(t, 1)
 			_ = c.Put("k", "v")
@@ -409,6 +432,7 @@ func TestPropertyFailures(t *testing.T) {
 		"panic":                  `index out of range(?s:.*)put k (''|"")`,
 		"check":                  "neverWritten is violated(?s:.*)settle",
 		"beside an idle cluster": "neverWritten is violated",
+		"Restart(0)":             "the leader is running",
 		"idle":                   "only generated 0 valid tests",
 		"impossible faults":      "only generated 0 valid tests",
 	} {

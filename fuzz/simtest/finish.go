@@ -84,12 +84,13 @@ func (c *Cluster) skipCase(reason string) { c.property.Skip("simtest: ", reason)
 // whyUntested explains why the test's own calls have tested nothing, or returns "".
 func (c *Cluster) whyUntested() string {
 	history := c.world.History()
-	isAccepted := func(op linearize.Operation) bool { return op.Outcome != linearize.Refused }
+	hasResponse := func(op linearize.Operation) bool { return op.Outcome == linearize.Completed }
 	switch {
 	case len(history) == 0 && c.faults == 0 && len(c.checks) == 0:
 		return "nothing was tested, because the test sent no request and injected no fault"
-	case len(history) > 0 && !slices.ContainsFunc(history, isAccepted):
-		return fmt.Sprintf("nothing was tested, because every request was refused (%v)", c.world.Record().Op(0).Err)
+	case len(history) > 0 && !slices.ContainsFunc(history, hasResponse):
+		_, err := c.world.Result(0)
+		return fmt.Sprintf("nothing was tested, because every request was refused or got no response (%v)", err)
 	case c.impossibleFaults > 0 && c.faults == 0:
 		return "all of the faults were impossible"
 	}

@@ -145,6 +145,16 @@ func NewMembers(schedule []Scheduled) (members []Target) {
 	return members
 }
 
+// IsRepair reports whether a only ends something, such as a fault, so that it tests nothing by itself.
+func IsRepair(a Action) bool {
+	switch a.(type) {
+	case Heal, Restart, Resume, RepairDisk, ResumeClient, StopWatch, EndFaults:
+		return true
+	default:
+		return false
+	}
+}
+
 // ChangesClock reports whether a makes a member's monotonic clock jump or change its rate, now or after an event.
 func ChangesClock(a Action) bool {
 	switch a := Innermost(a).(type) {

@@ -1,6 +1,7 @@
 package action
 
 import (
+	"errors"
 	"fmt"
 
 	"github.com/castaway-kv/castaway/raftsim/unit"
@@ -34,12 +35,18 @@ func (a Kill) validate(s Scope) error { return a.Member.Validate(s) }
 
 func (a Kill) retarget(r renamer) Action { return Kill{r.one(a.Member)} }
 
-// Restart starts Member from its disk if it is down. AllMembers restarts every member that is down.
+// Restart starts Member from its disk if it is down. AllMembers restarts every member that is down. Leader is
+// invalid, because a member that has crashed is no longer the leader.
 type Restart struct{ Member Target }
 
 func (a Restart) String() string { return formatOptionalTarget("restart", a.Member) }
 
-func (a Restart) validate(s Scope) error { return validateOrAll(s, a.Member) }
+func (a Restart) validate(s Scope) error {
+	if a.Member == Leader {
+		return errors.New("restart: the leader is running: name a member, or none to restart all that are down")
+	}
+	return validateOrAll(s, a.Member)
+}
 
 func (a Restart) retarget(r renamer) Action { return Restart{r.one(a.Member)} }
 

@@ -23,7 +23,7 @@ func (r *Result) Checks() check.List {
 		checks = append(checks, r.scenario.TypographyChecks()...)
 	}
 	if r.isIdle() {
-		const text = "nothing was tested, because the scenario has no request, action, or expectation"
+		const text = "nothing was tested, because the scenario has no request, fault, or expectation"
 		checks = append(checks, check.Check{
 			Kind: check.OfOther, Subject: "scenario", Need: check.InSomeRun, Reason: text, Text: text, Summary: text,
 		})
@@ -40,8 +40,9 @@ func (r *Result) Checks() check.List {
 
 // isIdle reports whether the scenario only lets a cluster run, and nothing has gone wrong.
 func (r *Result) isIdle() bool {
+	isTest := func(s action.Scheduled) bool { return !action.IsRepair(s.Action) }
 	return r.scenario != nil && !r.facts.HasRequests && r.judged.Failure() == nil &&
-		len(r.scenario.config.Schedule)+len(r.Expectations) == 0
+		len(r.Expectations) == 0 && !slices.ContainsFunc(r.scenario.config.Schedule, isTest)
 }
 
 // AddCheck adds a check that the caller has made, such as a comparison with another run. If its result is Violated, the

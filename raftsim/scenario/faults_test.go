@@ -31,7 +31,7 @@ func genFaults() *rapid.Generator[string] {
 		}
 
 		end := at.String()
-		fmt.Fprintf(&text, "at %s settle 60s\nrun %s\nexpect increments n\nexpect settled\nexpect count action-skipped 0..\n", end, at+60*unit.Second)
+		fmt.Fprintf(&text, "at %s settle 60s\nrun %s\nexpect increments n\nexpect settled\nexpect count action-skipped 0..\nexpect count action-without-effect 0..\n", end, at+60*unit.Second)
 		return text.String()
 	})
 }

@@ -288,3 +288,36 @@ run 4s
 		}
 	}
 }
+
+// A step that changes nothing leaves a scenario without a verdict, unless it's a repair beside a real test.
+func TestStepsWithoutEffect(t *testing.T) {
+	const noLink, noChange = "no member is on the other side", "already been promoted or removed"
+	for steps, want := range map[string]string{
+		"at 1s isolate S1 S2 S3":                                 noLink,
+		"at 0s timeout S1\nat 1s partition S1 | leader":          noLink,
+		"at 1s flap 100ms S1 S2 S3":                              noLink,
+		"at 1s link S1 S2 S3 latency 50ms":                       noLink,
+		"at 1s ring":                                             noLink,
+		"at 1s members promote S2":                               noChange,
+		"at 1s members add S4\nat 1s members promote S4":         noChange,
+		"at 1s members remove S3\nat 2s members remove S3":       noChange,
+		"at 1s pause leader\nat 2s resume leader":                "it is not paused",
+		"at 1s heal\nat 2s restart":                              "nothing was tested",
+		"at 1s isolate S1 S2 S3\nat 2s members add-voter S4":     "",
+		"members 4\nat 1s ring":                                  "",
+		"at 1s members add-learner S4\nat 1s members promote S4": "",
+		"at 1s crash S2\nat 2s restart S2 S3":                    "",
+	} {
+		s, err := Parse("castaway 1\nrun 4s\n" + steps)
+		if err != nil {
+			t.Fatal(err)
+		}
+		r, err := Run(s, Options{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := r.Checks().Deciding().Text; r.OK() != (want == "") || !strings.Contains(got, want) {
+			t.Errorf("%s: got %q, want %q", steps, got, want)
+		}
+	}
+}

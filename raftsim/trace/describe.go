@@ -360,6 +360,10 @@ func (e *Event) SkipClause() string {
 
 // SkipReason describes e.Cause as it applies to e.Action, whose target it calls subject.
 func (e *Event) SkipReason(subject string) string {
+	if e.Cause == NoCause && e.Err != nil {
+		return e.Err.Error()
+	}
+
 	switch a := e.Action.(type) {
 	case action.Restart:
 		if a.Member == action.AllMembers {
