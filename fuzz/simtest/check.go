@@ -13,6 +13,7 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/bugs"
 	"github.com/castaway-kv/castaway/raftsim/check"
 	"github.com/castaway-kv/castaway/raftsim/compare"
 	"github.com/castaway-kv/castaway/raftsim/trace"
@@ -74,7 +75,7 @@ func simulate(c *fuzz.Case, p *probe) (w *raftsim.World, err error) {
 	for w.HasStepBy(c.Length) && !w.HasFinishedSettling() {
 		w.Step()
 	}
-	return w, nil
+	return w, bugs.RequireInjected(config)
 }
 
 // hasSent reports whether a client of w has sent a kv.CommandRequest whose field Query is isQuery.

@@ -244,6 +244,8 @@ func TestEndOfTest(t *testing.T) {
 		"unknown bug":  {[]Option{Bug("quorum-miscount")}, put, false, `did you mean "quorum-miscounted"`},
 		"empty bug":    {[]Option{Bug("")}, put, false, "unknown bug"},
 		"unknown rule": {[]Option{Bug("rule nonsense true")}, put, false, "nonsense"},
+		"no lock":      {[]Option{Bug("lock-without-fencing")}, put, false, "isn't injected.*fenced-lock"},
+		"no lost sync": {[]Option{Bug("lying-fsync")}, put, false, "isn't injected.*loses a sync"},
 		"Config.Bug": {
 			[]Option{Configure(func(c *raftsim.Config) { c.Bug = "quorum-miscounted" })}, put, false, "injects nothing",
 		},

@@ -17,6 +17,7 @@ import (
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/bugs"
 	"github.com/castaway-kv/castaway/raftsim/check"
 	"github.com/castaway-kv/castaway/report/runpage"
 )
@@ -83,6 +84,10 @@ func (c *Cluster) skipCase(reason string) { c.property.Skip("simtest: ", reason)
 
 // whyUntested explains why the test's own calls have tested nothing, or returns "".
 func (c *Cluster) whyUntested() string {
+	if err := bugs.RequireInjected(c.world.Config()); err != nil {
+		return err.Error()
+	}
+
 	history := c.world.History()
 	hasResponse := func(op linearize.Operation) bool { return op.Outcome == linearize.Completed }
 	switch {

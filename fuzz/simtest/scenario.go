@@ -11,6 +11,7 @@ import (
 	"github.com/castaway-kv/castaway/linearize/crosscheck"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/bugs"
 	"github.com/castaway-kv/castaway/raftsim/check"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 )
@@ -64,6 +65,10 @@ type script struct {
 
 func (s *script) test(t *testing.T) {
 	t.Helper()
+	if err := bugs.RequireInjected(s.scenario.Config()); err != nil {
+		t.Fatalf("simtest: NO VERDICT: %v", err)
+	}
+
 	testSeed := func(seed uint64) {
 		defer func() { _ = recover() }() // abort has reported it
 		observe(func() { s.testSeed(seed) }, func(_ any, problem string) { s.abort(t, seed, "the run "+problem) })

@@ -61,8 +61,12 @@ var scripts = map[string]func(*testing.T){
 			run 4s
 			expect value "x" '2' # expectation`, Seeds(3))
 	},
-	"bug":         func(t *testing.T) { Scenario(t, staleRead, Bug("local-leader-read"), Seeds(10)) },
-	"rule":        func(t *testing.T) { Scenario(t, staleRead, Bug("rule quorum true"), Seeds(2)) },
+	"bug":     func(t *testing.T) { Scenario(t, staleRead, Bug("local-leader-read"), Seeds(10)) },
+	"rule":    func(t *testing.T) { Scenario(t, staleRead, Bug("rule quorum true"), Seeds(2)) },
+	"no lock": func(t *testing.T) { Scenario(t, staleRead, Bug("lock-without-fencing")) },
+	"no lock in Run": func(t *testing.T) {
+		Run(t, func(uint64) raftsim.Config { return raftsim.DefaultConfig(1) }, Bug("lock-without-fencing"))
+	},
 	"unknown bug": func(t *testing.T) { Scenario(t, staleRead, Bug("no-such-bug")) },
 	"check":       func(t *testing.T) { Scenario(t, staleRead, Check(neverWritten), Seeds(2)) },
 	"allowed check": func(t *testing.T) {
@@ -132,6 +136,8 @@ func TestScenarioFailures(t *testing.T) {
 		"expectation":           at("expectation") + `seed 0: expect value x 2: it is "1"(?s:.*)put x 1\n.*get y\n\s+run 4s`,
 		"bug":                   `not linearizable(?s:.*)bug local-leader-read(?s:.*)Porcupine's visualization: /`,
 		"rule":                  "smallest(?s:.*)rule quorum true",
+		"no lock":               "NO VERDICT.*isn't injected",
+		"no lock in Run":        "isn't injected",
 		"unknown bug":           `unknown bug "no-such-bug"`,
 		"check":                 "neverWritten is violated(?s:.*)smallest(?s:.*)The replay passes",
 		"allowed check":         "expect verdict violation does not hold",

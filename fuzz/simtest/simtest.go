@@ -79,8 +79,9 @@ func Check(check func(*raftsim.World) error) Option {
 }
 
 // Bug injects one of the [known bugs], such as "local-leader-read", so that you can see whether your test catches it.
-// It also accepts a challenge's code or a scenario's `rule` statement. Any other name fails the test. Many bugs show
-// only with particular requests or faults, such as watches or membership changes.
+// It also accepts a challenge's code or a scenario's `rule` statement. Any other name fails the test, and so does a bug
+// that has nothing to change, such as one in locks if no client takes a lock. Many others show only with particular
+// requests or faults, such as watches or membership changes.
 //
 // [known bugs]: https://github.com/castaway-kv/castaway/blob/main/docs/learn/examples.md#known-bugs
 func Bug(name string) Option {
