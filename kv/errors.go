@@ -80,7 +80,8 @@ var (
 var (
 	// ErrNotAnOperation is returned when a transaction contains something other than a range, put, delete, or
 	// transaction.
-	ErrNotAnOperation = errors.New("kv: a transaction may hold only ranges, puts, deletes, and transactions")
+	ErrNotAnOperation = errors.New(
+		"kv: a request can't be a pointer, and a transaction may hold only ranges, puts, deletes, and transactions")
 	// ErrUnknownAlarm is returned when an alarm request has an unknown action or alarm.
 	ErrUnknownAlarm = errors.New("kv: unknown alarm or alarm action")
 	// ErrUnknownAuthAction is returned when an AuthRequest has an unknown action.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/raftsim/unit"
@@ -110,6 +111,12 @@ func (w *World) unfinishedChanges() (skips []Skip) {
 		if i == 0 && isUnderway {
 			skip.IsPartial = true
 			skip.Reason = "this began but never finished"
+		}
+		for _, t := range change.Remove {
+			if err := w.host(raft.ID(t)).fatalErr; err != nil { // the change may come from a repair instead of the user
+				skip.Reason += fmt.Sprintf(", so nothing has replaced %v, which can't start (%v). The change waits %s",
+					t, err, w.describeObstacles(w.changeObstacles()))
+			}
 		}
 		skips = append(skips, skip)
 	}

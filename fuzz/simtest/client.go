@@ -64,6 +64,7 @@ func (c Client) CompareAndSwap(key string, revision kv.Revision, value string) (
 func (c Client) Send(request kv.Request) (kv.Response, error) {
 	cluster, w := c.cluster, c.cluster.world
 	cluster.t.Helper()
+	defer cluster.enter()()
 	if _, ok := request.(kv.CommandRequest); ok && cluster.config.Machine == nil {
 		cluster.t.Fatalf("simtest: %v", errNoMachine)
 	}

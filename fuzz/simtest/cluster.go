@@ -150,6 +150,7 @@ func (c *Cluster) Heal() {
 // voter.
 func (c *Cluster) Do(a action.Action) {
 	c.t.Helper()
+	defer c.enter()()
 	c.awaitTurn()
 	if p, ok := a.(action.Partition); ok && p.OneWay && len(p.B) == 0 { // a scenario has to name both sides
 		p.B = c.othersThan(p.A)

@@ -9,6 +9,7 @@ import (
 	"runtime"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -222,9 +223,18 @@ func TestEndOfTest(t *testing.T) {
 		}, false, "NO VERDICT.*never happened"},
 		"no such member": {nil, func(c *Cluster) { _, _, _ = c.Via(4).Get("k") }, false, "S4"},
 		"no request":     {nil, func(c *Cluster) { _, _ = c.Send(nil) }, false, "request"},
-		"no machine":     {nil, func(c *Cluster) { _, _ = c.Send(kv.CommandRequest{}) }, false, "Machine is not set"},
-		"too long":       {[]Option{slowClocks}, func(c *Cluster) { c.Sleep(1<<63 - 1) }, false, "one simulated hour"},
-		"Wait in Go":     {nil, func(c *Cluster) { c.Go(c.Wait) }, false, "calls Wait"},
+		"pointer":        {nil, func(c *Cluster) { _, _ = c.Send(&kv.PutRequest{Key: "k"}) }, false, "PutRequest{…} is a pointer"},
+		"nested pointer": {nil, func(c *Cluster) {
+			_, _ = c.Send(kv.TxnRequest{Success: []kv.Request{&kv.PutRequest{Key: "k"}}})
+		}, false, "can't be a pointer"},
+		"wiped majority": {nil, func(c *Cluster) {
+			put(c)
+			c.Do(action.Wipe{Member: 1})
+			c.Do(action.Wipe{Member: 2})
+		}, false, "nothing has replaced S1, which can't start.*waits for a majority"},
+		"no machine": {nil, func(c *Cluster) { _, _ = c.Send(kv.CommandRequest{}) }, false, "Machine is not set"},
+		"too long":   {[]Option{slowClocks}, func(c *Cluster) { c.Sleep(1<<63 - 1) }, false, "one simulated hour"},
+		"Wait in Go": {nil, func(c *Cluster) { c.Go(c.Wait) }, false, "calls Wait"},
 
 		"assertion in Go": {nil, func(c *Cluster) {
 			c.Go(func() { c.Sleep(time.Minute) })
@@ -249,7 +259,10 @@ func TestEndOfTest(t *testing.T) {
 		"Config.Bug": {
 			[]Option{Configure(func(c *raftsim.Config) { c.Bug = "quorum-miscounted" })}, put, false, "injects nothing",
 		},
-		"Seeds": {[]Option{Seeds(2)}, put, false, "doesn't take Seeds"},
+		"Check(nil)":     {[]Option{Check(nil)}, put, false, "need a function"},
+		"Configure(nil)": {[]Option{Configure(nil)}, put, false, "need a function"},
+		"nil option":     {[]Option{nil}, put, false, "an option is nil"},
+		"Seeds":          {[]Option{Seeds(2)}, put, false, "doesn't take Seeds"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := runFake(t, func(t TB) { test.drive(New(t, 3, test.options...)) })
@@ -257,6 +270,33 @@ func TestEndOfTest(t *testing.T) {
 				t.Errorf("failed: %v, want %s in\n%s", f.failed, test.want, f)
 			}
 		})
+	}
+}
+
+// A second goroutine is stopped before it changes anything, whichever method it calls.
+func TestSecondGoroutine(t *testing.T) {
+	for name, call := range map[string]func(*Cluster){
+		"Put":     func(c *Cluster) { _ = c.Put("k", "v") },
+		"Crash":   func(c *Cluster) { c.Crash(1) },
+		"Sleep":   func(c *Cluster) { c.Sleep(time.Second) },
+		"Go":      func(c *Cluster) { c.Go(func() {}) },
+		"Wait":    (*Cluster).Wait,
+		"Recover": (*Cluster).Recover,
+	} {
+		f := runFake(t, func(t TB) {
+			c := New(t, 3)
+			var once sync.Once
+			c.World().Driver().Derive(func(*raftsim.World, any) any { // runs in the middle of Get
+				var wg sync.WaitGroup
+				once.Do(func() { wg.Go(func() { call(c) }) })
+				wg.Wait()
+				return nil
+			})
+			_, _, _ = c.Get("k")
+		})
+		if out := f.String(); !strings.HasPrefix(out, "simtest: two goroutines") || strings.Contains(out, "client c2") {
+			t.Errorf("%s: %s", name, out)
+		}
 	}
 }
 
@@ -435,13 +475,13 @@ func TestPropertyFailures(t *testing.T) {
 		"check":                  "neverWritten is violated(?s:.*)settle",
 		"beside an idle cluster": "neverWritten is violated",
 		"Restart(0)":             "the leader is running",
-		"idle":                   "only generated 0 valid tests",
-		"impossible faults":      "only generated 0 valid tests",
+		"idle":                   "sent no request(?s:.*)only generated 0 valid tests",
+		"impossible faults":      "faults were impossible(?s:.*)only generated 0 valid tests",
 	} {
 		// With its default limit, rapid would shrink less on a slow machine.
 		out, temp := runInjected(t, bug, "^TestProperty$", "-rapid.seed=1", "-rapid.checks=10", "-rapid.shrinktime=1h")
 		wantReports := 1
-		if strings.HasPrefix(want, "only generated") {
+		if strings.Contains(want, "only generated") {
 			wantReports = 0
 		}
 		files, _ := os.ReadDir(temp)

@@ -8,6 +8,8 @@ import (
 	"runtime"
 	"slices"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"testing"
 
 	"github.com/castaway-kv/castaway/fuzz"
@@ -27,11 +29,12 @@ import (
 // it only before assertions about the final state, since the cluster also recovers when the test ends.
 func (c *Cluster) Recover() {
 	c.t.Helper()
+	defer c.enter()()
 	for faults := -1; faults != c.faults; { // those functions can inject more faults
 		c.awaitTurn()
 		c.do(action.Settle{Within: settleWithin, DrainAfter: drainAfter})
 		faults = c.faults
-		c.Wait()
+		c.awaitTasks()
 	}
 	c.await(c.world.HasFinishedSettling)
 }
@@ -74,13 +77,27 @@ func (c *Cluster) finish() {
 	case isGoTest && !hasVerdict(facts.CrossCheck):
 		gotest.Announce(tb, porcupineWarning)
 	}
+	skipStreaks.Delete(c.t.Name())
 	for _, x := range checks.Notable() {
 		c.t.Logf("simtest: %v", x)
 	}
 }
 
+// skipStreaks maps the name of a property test to the number of cases that it has skipped in a row.
+var skipStreaks sync.Map
+
 // skipCase makes rapid discard the current case. panicOrigin knows its name.
-func (c *Cluster) skipCase(reason string) { c.property.Skip("simtest: ", reason) }
+//
+// If rapid skips too many cases, it fails without showing their output, and a case can't tell that it's the last. So
+// the reason goes to standard output after as many skips as rapid allows per check.
+func (c *Cluster) skipCase(reason string) {
+	const skipsPerCheck = 10
+	streak, _ := skipStreaks.LoadOrStore(c.t.Name(), new(atomic.Int64))
+	if streak.(*atomic.Int64).Add(1) == skipsPerCheck {
+		fmt.Printf("%s: simtest: rapid keeps skipping cases: %s\n", c.t.Name(), reason)
+	}
+	c.property.Skip("simtest: ", reason)
+}
 
 // whyUntested explains why the test's own calls have tested nothing, or returns "".
 func (c *Cluster) whyUntested() string {

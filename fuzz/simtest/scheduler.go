@@ -3,7 +3,7 @@ package simtest
 import (
 	"iter"
 	"slices"
-	"sync/atomic"
+	"sync"
 	"time"
 
 	"github.com/castaway-kv/castaway/raftsim"
@@ -29,8 +29,8 @@ type scheduler struct {
 	running *task
 	// lastTurn is the time of the latest action that has been executed or is waiting to be.
 	lastTurn unit.Time
-	// isAdvancing is set while the test waits, to detect a second goroutine.
-	isAdvancing atomic.Bool
+	// inUse is locked while the test itself is inside one of the cluster's methods.
+	inUse sync.Mutex
 }
 
 // task is a function that was passed to Go.
@@ -51,6 +51,7 @@ type abandoned struct{}
 // Unlike with goroutines, only one function runs at a time, so they can share variables and call t.Fatal. They must not
 // wait for each other through channels or mutexes. When the test ends, the cluster heals and lets them finish.
 func (c *Cluster) Go(f func()) {
+	defer c.enter()()
 	x := &task{}
 	x.resume, x.stop = iter.Pull(func(yield func(func() bool) bool) {
 		x.yield = yield
@@ -74,16 +75,35 @@ func (c *Cluster) Go(f func()) {
 // Wait lets time pass until all functions passed to [Cluster.Go] have returned.
 func (c *Cluster) Wait() {
 	c.t.Helper()
-	if c.running != nil {
-		c.t.Fatalf("simtest: a function passed to Go calls Wait, which would wait for that function")
+	defer c.enter()()
+	c.awaitTasks()
+}
+
+func (s *scheduler) awaitTasks() {
+	s.t.Helper()
+	if s.running != nil {
+		s.t.Fatalf("simtest: a function passed to Go calls Wait, which would wait for that function")
 	}
-	c.await(func() bool { return len(c.tasks) == 0 })
+	s.await(func() bool { return len(s.tasks) == 0 })
 }
 
 // Sleep lets simulated time pass, rounded up to a millisecond. A run can last for one simulated hour.
 func (c *Cluster) Sleep(d time.Duration) {
 	c.t.Helper()
+	defer c.enter()()
 	c.sleep(min(unit.Time(d), 2*unit.MaxDuration))
+}
+
+// enter begins a method that changes the cluster. It stops a second goroutine before that can corrupt the run.
+func (s *scheduler) enter() (leave func()) {
+	s.t.Helper()
+	if s.running != nil { // a task runs inside one of the test's own calls
+		return func() {}
+	}
+	if !s.inUse.TryLock() {
+		s.t.Fatalf("simtest: two goroutines use a Cluster at once: use Cluster.Go instead")
+	}
+	return s.inUse.Unlock
 }
 
 func (s *scheduler) sleep(d unit.Time) {
@@ -112,11 +132,6 @@ func (s *scheduler) await(isReady func() bool) {
 		}
 		return
 	}
-
-	if s.isAdvancing.Swap(true) {
-		panic("simtest: two goroutines use a Cluster at once: use Cluster.Go instead")
-	}
-	defer s.isAdvancing.Store(false)
 
 	for s.runTasks(); !isReady(); s.runTasks() {
 		if s.now() >= unit.MaxDuration {

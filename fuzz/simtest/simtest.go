@@ -26,7 +26,7 @@
 // Both checkers give up after a fixed number of steps, so their verdicts don't depend on your machine's speed. If ours
 // gives up, the test fails. If porcupine does, the summary counts one verdict fewer (rapid skips the case), and you get
 // a warning if it gave up on every run. If the two disagree, the test fails and asks you to report a bug in Castaway.
-// If rapid skips every case, it fails with "only generated 0 valid tests".
+// If rapid skips every case, it fails with "only generated 0 valid tests", and simtest prints the reason above that.
 //
 // # Without simtest
 //
@@ -62,6 +62,8 @@ type settings struct {
 	numBugs   int
 	checks    []func(*raftsim.World) error
 	configure []func(*raftsim.Config)
+	// hasNilFunc is set if one of checks or configure is nil.
+	hasNilFunc bool
 }
 
 // Seeds makes [Scenario] or [Run] test the seeds from 0 to n-1. The default is 100, or 10 with -short. The flag
@@ -75,7 +77,10 @@ func Seeds(n int) Option { return func(s *settings) { s.seeds = &n } }
 // report uses the function's name as the name of the violated property, so prefer a named function.
 // [Scenario] and [Run] call it from several goroutines at once, and again for each run that they try while shrinking.
 func Check(check func(*raftsim.World) error) Option {
-	return func(s *settings) { s.checks = append(s.checks, check) }
+	return func(s *settings) {
+		s.checks = append(s.checks, check)
+		s.hasNilFunc = s.hasNilFunc || check == nil
+	}
 }
 
 // Bug injects one of the [known bugs], such as "local-leader-read", so that you can see whether your test catches it.
@@ -94,17 +99,25 @@ func Bug(name string) Option {
 // Configure lets you change the configuration before [New] starts the cluster, for example to set the seed, a state
 // machine, or clients that run a workload in the background.
 func Configure(change func(*raftsim.Config)) Option {
-	return func(s *settings) { s.configure = append(s.configure, change) }
+	return func(s *settings) {
+		s.configure = append(s.configure, change)
+		s.hasNilFunc = s.hasNilFunc || change == nil
+	}
 }
 
 // readOptions applies options, and fails t if they're invalid. isOneRun is set for New.
 func readOptions(t TB, options []Option, isOneRun bool) (s settings) {
 	t.Helper()
 	for _, option := range options {
+		if option == nil {
+			t.Fatalf("simtest: an option is nil")
+		}
 		option(&s)
 	}
 
 	switch {
+	case s.hasNilFunc:
+		t.Fatalf("simtest: Check and Configure need a function, not nil")
 	case isOneRun && s.seeds != nil:
 		t.Fatalf("simtest: New performs one run, so it doesn't take Seeds: call it in rapid.Check to try many")
 	case !isOneRun && len(s.configure) > 0:

@@ -101,10 +101,18 @@ const (
 
 // Validate returns an error if a is malformed, or refers to a member, client or event that is not in the scope.
 func Validate(s Scope, a Action) error {
-	if name, ok := strings.CutPrefix(fmt.Sprintf("%T", a), "*"); ok {
-		return fmt.Errorf("action &%s{…} is a pointer: pass the value %s{…}", name, name)
+	if err := requireValue("action", a); err != nil {
+		return err
 	}
 	return a.validate(s)
+}
+
+// requireValue returns an error if x is a pointer, which satisfies the same interfaces as the value that it points to.
+func requireValue(kind string, x any) error {
+	if name, ok := strings.CutPrefix(fmt.Sprintf("%T", x), "*"); ok {
+		return fmt.Errorf("%s &%s{…} is a pointer: pass the value %s{…}", kind, name, name)
+	}
+	return nil
 }
 
 // Sorted returns a copy of schedule in order of time. Simultaneous actions keep their order.

@@ -66,7 +66,7 @@ func (a Invoke) validate(s Scope) error {
 	err := kv.Validate(a.Request)
 	if errors.Is(err, kv.ErrNotAnOperation) || errors.Is(err, kv.ErrKeyNotFound) ||
 		errors.Is(err, kv.ErrUnknownAlarm) || errors.Is(err, kv.ErrUnknownAuthAction) {
-		return err
+		return cmp.Or(requireValue("request", a.Request), err)
 	}
 
 	if _, compacts := a.Then.(kv.CompactRequest); a.Then != nil && !compacts && !a.disarmsAllAlarms() {
