@@ -434,7 +434,24 @@ func TestProperty(t *testing.T) {
 			}
 		}
 	}
+	drawInGo := func(then func(*Cluster)) func(*rapid.T) {
+		return func(t *rapid.T) {
+			c := New(t, 3)
+			c.Go(func() {
+				_ = c.Put("k", "v")
+				switch amount := rapid.IntRange(0, 100).Draw(t, "amount"); {
+				case amount == 0:
+					t.Skip()
+				case amount > 10:
+					t.Fatalf("overdrawn by %d", amount)
+				}
+			})
+			then(c)
+		}
+	}
 	property, ok := map[string]func(*rapid.T){
+		"draw in Go":       drawInGo((*Cluster).Wait),
+		"draw in recovery": drawInGo(func(*Cluster) {}),
 		"assertion": putThen(func(t *rapid.T, value string) {
 			if value != "" {
 				t.Errorf("my assertion")
@@ -474,6 +491,8 @@ func TestPropertyFailures(t *testing.T) {
 		"panic":                  `index out of range(?s:.*)put k (''|"")`,
 		"check":                  "neverWritten is violated(?s:.*)settle",
 		"beside an idle cluster": "neverWritten is violated",
+		"draw in Go":             "failed after .*: overdrawn by 11",
+		"draw in recovery":       "failed after .*: overdrawn by 11",
 		"Restart(0)":             "the leader is running",
 		"idle":                   "sent no request(?s:.*)only generated 0 valid tests",
 		"impossible faults":      "faults were impossible(?s:.*)only generated 0 valid tests",

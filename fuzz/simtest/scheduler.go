@@ -1,6 +1,7 @@
 package simtest
 
 import (
+	"fmt"
 	"iter"
 	"slices"
 	"sync"
@@ -40,6 +41,10 @@ type task struct {
 	yield   func(isReady func() bool) bool
 	resume  func() (isReady func() bool, ok bool)
 	stop    func()
+	// skip is the panic with which rapid has given up the case inside the task, or nil. rapid tells outcomes apart by
+	// their tracebacks, and all panics that leave a coroutine have the same one. If this one did too, rapid would
+	// shrink a real failure into a case that merely runs out of random data.
+	skip any
 }
 
 // abandoned is the panic that unwinds a task whose test has failed.
@@ -56,7 +61,9 @@ func (c *Cluster) Go(f func()) {
 	x.resume, x.stop = iter.Pull(func(yield func(func() bool) bool) {
 		x.yield = yield
 		defer func() {
-			if p := recover(); p != nil && p != (abandoned{}) {
+			if p := recover(); fmt.Sprintf("%T", p) == "rapid.invalidData" {
+				x.skip = p
+			} else if p != nil && p != (abandoned{}) {
 				panic(p)
 			}
 		}()
@@ -160,6 +167,9 @@ func (s *scheduler) run(x *task) {
 	defer func(caller *task) { s.running = caller }(s.running)
 	s.running = x
 	x.isReady, _ = x.resume()
+	if x.skip != nil {
+		panic(x.skip)
+	}
 }
 
 // stopTasks ends the tasks that are still waiting, which would otherwise leak.
