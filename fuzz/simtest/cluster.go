@@ -69,7 +69,8 @@ type Cluster struct {
 // Otherwise, the seed is 1 unless you change it with [Configure] or the flag -castaway.seed.
 func New(t TB, members int, options ...Option) *Cluster {
 	t.Helper()
-	c := &Cluster{settings: readOptions(t, options, true), config: raftsim.DefaultConfig(members)}
+	c := &Cluster{settings: readOptions(t, options, true)}
+	c.config = c.initialConfig(t, members)
 	c.Client = Client{c, action.Leader}
 	c.scheduler = scheduler{t: t, onViolation: c.requireNoViolation}
 

@@ -259,10 +259,15 @@ func TestEndOfTest(t *testing.T) {
 		"Config.Bug": {
 			[]Option{Configure(func(c *raftsim.Config) { c.Bug = "quorum-miscounted" })}, put, false, "injects nothing",
 		},
-		"Check(nil)":     {[]Option{Check(nil)}, put, false, "need a function"},
-		"Configure(nil)": {[]Option{Configure(nil)}, put, false, "need a function"},
-		"nil option":     {[]Option{nil}, put, false, "an option is nil"},
-		"Seeds":          {[]Option{Seeds(2)}, put, false, "doesn't take Seeds"},
+		"Check(nil)":       {[]Option{Check(nil)}, put, false, "need a function"},
+		"Configure(nil)":   {[]Option{Configure(nil)}, put, false, "need a function"},
+		"nil option":       {[]Option{nil}, put, false, "an option is nil"},
+		"Setup":            {[]Option{Setup("client A fenced-lock m d"), Setup("client W watch d")}, lostWrite, true, "porcupine agrees"},
+		"Setup's replay":   {[]Option{Setup("batch 2\nclient A lock m d"), Check(neverWritten)}, put, false, replays},
+		"typo in Setup":    {[]Option{Setup("\nclient A lok m d")}, put, false, `Setup: .*did you mean "lock".*\n +client A lok m d`},
+		"action in Setup":  {[]Option{Setup("at 5s crash S1")}, put, false, `only settings and clients, not "at"`},
+		"members in Setup": {[]Option{Setup("members 5")}, put, false, `not "members"`},
+		"Seeds":            {[]Option{Seeds(2)}, put, false, "doesn't take Seeds"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := runFake(t, func(t TB) { test.drive(New(t, 3, test.options...)) })
@@ -376,6 +381,36 @@ func appendProperty(options ...Option) func(*rapid.T) {
 	}
 }
 
+// backgroundClients is the guide's argument for Setup.
+const backgroundClients = `
+	step-budget 1
+	client A B mixed k keys 2 compact 5% leases 10% ttl 1s timeout 300ms retries 2
+	client C D fenced-lock lock data ttl 1s timeout 300ms
+	client W watch k --prefix --rev 1 window 1 progress timeout 200ms think 20ms..200ms`
+
+func TestBackgroundClientsPass(t *testing.T) {
+	t.Parallel()
+	rapid.Check(t, appendProperty(Setup(backgroundClients)))
+}
+
+// Setup starts from the same defaults as New, and rapid doesn't override what it sets.
+func TestSetupKeepsSettings(t *testing.T) {
+	t.Parallel()
+	plain, commented := New(t, 3), New(t, 3, Setup("# nothing"))
+	plain.Crash(1)
+	commented.Crash(1)
+	if got, want := new(commented.toCase()).String(), new(plain.toCase()).String(); got != want {
+		t.Errorf("got\n%s\nwant\n%s", got, want)
+	}
+
+	rapid.Check(t, func(t *rapid.T) {
+		c := New(t, 1, Setup("batch 2\nsnapshots every 7"))
+		if err := c.Put("k", "v"); err != nil || c.config.Batch != 2 || c.config.Snapshots.Every != 7 {
+			t.Fatal(err, c.config.Batch, c.config.Snapshots)
+		}
+	})
+}
+
 // A correct cluster of any size survives the generated faults, and a read after Recover sees every acknowledged write.
 // The run replays from its text.
 func TestFaultsAreSurvivable(t *testing.T) {
@@ -477,7 +512,9 @@ func TestProperty(t *testing.T) {
 			c.Heal()
 		},
 	}[bug]
-	if !ok {
+	if name, hasSetup := strings.CutPrefix(bug, "Setup "); hasSetup {
+		property = appendProperty(Bug(name), Setup(backgroundClients))
+	} else if !ok {
 		property = appendProperty(Bug(bug))
 	}
 	rapid.Check(t, property)

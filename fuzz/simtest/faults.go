@@ -9,13 +9,14 @@ import (
 )
 
 // drawSettings draws the seed, and the settings whose defaults would leave much of Raft unused in a short run. None of
-// them changes what clients can expect, and all shrink toward their defaults.
+// them changes what clients can expect, and all shrink toward their defaults. Those that [Setup] has changed stay.
 func drawSettings(t *rapid.T, c *raftsim.Config) {
 	c.Seed = rapid.Uint64Range(1, 1<<32).Draw(t, "seed")
-	if rapid.Bool().Draw(t, "frequent snapshots") {
+	defaults := raftsim.DefaultConfig(1)
+	if rapid.Bool().Draw(t, "frequent snapshots") && c.Snapshots == defaults.Snapshots {
 		c.Snapshots.Every, c.Snapshots.Keep = 3, 0
 	}
-	if rapid.Bool().Draw(t, "one entry per message") {
+	if rapid.Bool().Draw(t, "one entry per message") && c.Batch == defaults.Batch {
 		c.Batch = 1
 	}
 }

@@ -13,8 +13,9 @@
 //			expect increments n`)
 //	}
 //
-// There are three ways to write a test, which [the guide] introduces in this order:
+// There are four ways to write a test, and [the guide] introduces the last three:
 //
+//   - [FSM] tests a state machine that you've written for another Raft library, without a cluster.
 //   - [Scenario] runs a script with many seeds. A seed is a number that determines all random choices of a run.
 //   - [New] returns a cluster that you drive by calling its methods, either directly or through rapid.
 //   - [Run] tests your own state machine or workload under random faults.
@@ -38,8 +39,10 @@
 package simtest
 
 import (
+	"errors"
 	"fmt"
 	"path/filepath"
+	"regexp"
 	"runtime"
 	"strings"
 
@@ -50,7 +53,7 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 )
 
-// Option configures [Scenario], [New], or [Run]. An option that doesn't apply fails the test.
+// Option configures [FSM.Test], [Scenario], [New], or [Run]. An option that doesn't apply fails the test.
 type Option func(*settings)
 
 // settings holds the options of one test.
@@ -62,13 +65,15 @@ type settings struct {
 	numBugs   int
 	checks    []func(*raftsim.World) error
 	configure []func(*raftsim.Config)
+	// setup holds the statements of all Setup options.
+	setup string
 	// hasNilFunc is set if one of checks or configure is nil.
 	hasNilFunc bool
 }
 
-// Seeds makes [Scenario] or [Run] test the seeds from 0 to n-1. The default is 100, or 10 with -short. The flag
-// -castaway.seeds and the environment variable CASTAWAY_SEEDS take precedence. [Many machines] describes other ways to
-// select seeds.
+// Seeds makes [FSM.Test], [Scenario], or [Run] test the seeds from 0 to n-1. The default is 100, or 10 with -short. The
+// flag -castaway.seeds and the environment variable CASTAWAY_SEEDS take precedence. [Many machines] describes other
+// ways to select seeds.
 //
 // [Many machines]: https://github.com/castaway-kv/castaway/blob/main/docs/test/many-machines.md
 func Seeds(n int) Option { return func(s *settings) { s.seeds = &n } }
@@ -105,6 +110,35 @@ func Configure(change func(*raftsim.Config)) Option {
 	}
 }
 
+// Setup gives [New] settings and clients in the [scenario language], such as "client A B fenced-lock mutex data". The
+// clients run in the background until [Cluster.Recover] or the end of the test, and the guarantees of their locks,
+// leases, and watches are checked. Other statements, such as `at` and `expect`, fail the test. [Configure] can change
+// the result.
+//
+// [scenario language]: https://github.com/castaway-kv/castaway/blob/main/docs/reference/scenario.md
+func Setup(statements string) Option { return func(s *settings) { s.setup += statements + "\n" } }
+
+// notInSetup matches the statements that New would ignore or override.
+var notInSetup = regexp.MustCompile(`(?m)^\s*(members|seed|checker|run|bug|rule|at|goal|hint|offer|expect|variant)\s`)
+
+// initialConfig returns the configuration that the Setup options describe.
+func (s *settings) initialConfig(t TB, members int) raftsim.Config {
+	t.Helper()
+	if s.setup == "" {
+		return raftsim.DefaultConfig(members)
+	}
+	if m := notInSetup.FindStringSubmatch(s.setup); m != nil {
+		t.Fatalf("simtest: Setup takes only settings and clients, not %q", m[1])
+	}
+
+	text := fmt.Sprintf("castaway 1\nmembers %d\nrun 1s\n%s", members, s.setup)
+	sc, err := scenario.Parse(text)
+	if mistake, ok := errors.AsType[*scenario.Error](err); ok {
+		t.Fatalf("simtest: Setup: %s", formatMistake(mistake, text))
+	}
+	return sc.Config()
+}
+
 // readOptions applies options, and fails t if they're invalid. isOneRun is set for New.
 func readOptions(t TB, options []Option, isOneRun bool) (s settings) {
 	t.Helper()
@@ -120,8 +154,8 @@ func readOptions(t TB, options []Option, isOneRun bool) (s settings) {
 		t.Fatalf("simtest: Check and Configure need a function, not nil")
 	case isOneRun && s.seeds != nil:
 		t.Fatalf("simtest: New performs one run, so it doesn't take Seeds: call it in rapid.Check to try many")
-	case !isOneRun && len(s.configure) > 0:
-		t.Fatalf("simtest: only New takes Configure: change the scenario or the configuration itself")
+	case !isOneRun && (len(s.configure) > 0 || s.setup != ""):
+		t.Fatalf("simtest: only New takes Configure and Setup: change the scenario or the configuration itself")
 	case s.numBugs > 1:
 		t.Fatalf("simtest: a run can have only one Bug: use a subtest for each")
 	case s.numBugs == 1:

@@ -53,8 +53,13 @@ func (s *source) parse(text string) (variants []scenario.Variant, err error) {
 	case s.file != "":
 		return nil, fmt.Errorf("%v: %s", position{s.file, max(versionAt, mistake.Line)}, mistake.Text)
 	}
+	return nil, fmt.Errorf("%v: %s", s.call, formatMistake(mistake, text))
+}
+
+// formatMistake quotes the line of text that has the mistake, for when its number would mean nothing to the user.
+func formatMistake(mistake *scenario.Error, text string) string {
 	line := strings.Split(text, "\n")[mistake.Line-1]
-	return nil, fmt.Errorf("%v: %s\n%s", s.call, mistake.Text, indent(escape.Line(strings.TrimSpace(line))))
+	return mistake.Text + "\n" + indent(escape.Line(strings.TrimSpace(line)))
 }
 
 // locate returns where text begins as a raw string in the caller's package, or line 1 without a file.
