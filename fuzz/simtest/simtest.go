@@ -67,8 +67,6 @@ type settings struct {
 	configure []func(*raftsim.Config)
 	// setup holds the statements of all Setup options.
 	setup string
-	// hasNilFunc is set if one of checks or configure is nil.
-	hasNilFunc bool
 }
 
 // Seeds makes [FSM.Test], [Scenario], or [Run] test the seeds from 0 to n-1. The default is 100, or 10 with -short. The
@@ -82,10 +80,10 @@ func Seeds(n int) Option { return func(s *settings) { s.seeds = &n } }
 // report uses the function's name as the name of the violated property, so prefer a named function.
 // [Scenario] and [Run] call it from several goroutines at once, and again for each run that they try while shrinking.
 func Check(check func(*raftsim.World) error) Option {
-	return func(s *settings) {
-		s.checks = append(s.checks, check)
-		s.hasNilFunc = s.hasNilFunc || check == nil
+	if check == nil {
+		return nil // readOptions reports it
 	}
+	return func(s *settings) { s.checks = append(s.checks, check) }
 }
 
 // Bug injects one of the [known bugs], such as "local-leader-read", so that you can see whether your test catches it.
@@ -104,10 +102,10 @@ func Bug(name string) Option {
 // Configure lets you change the configuration before [New] starts the cluster, for example to set the seed, a state
 // machine, or clients that run a workload in the background.
 func Configure(change func(*raftsim.Config)) Option {
-	return func(s *settings) {
-		s.configure = append(s.configure, change)
-		s.hasNilFunc = s.hasNilFunc || change == nil
+	if change == nil {
+		return nil // readOptions reports it
 	}
+	return func(s *settings) { s.configure = append(s.configure, change) }
 }
 
 // Setup gives [New] settings and clients in the [scenario language], such as "client A B fenced-lock mutex data". The
@@ -144,14 +142,12 @@ func readOptions(t TB, options []Option, isOneRun bool) (s settings) {
 	t.Helper()
 	for _, option := range options {
 		if option == nil {
-			t.Fatalf("simtest: an option is nil")
+			t.Fatalf("simtest: an option, or the function passed to Check or Configure, is nil")
 		}
 		option(&s)
 	}
 
 	switch {
-	case s.hasNilFunc:
-		t.Fatalf("simtest: Check and Configure need a function, not nil")
 	case isOneRun && s.seeds != nil:
 		t.Fatalf("simtest: New performs one run, so it doesn't take Seeds: call it in rapid.Check to try many")
 	case !isOneRun && (len(s.configure) > 0 || s.setup != ""):

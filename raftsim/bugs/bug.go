@@ -30,9 +30,6 @@ type Bug struct {
 	Statement string
 
 	apply func(*raftsim.Config)
-	// isInjected, if set, reports whether a configuration has what apply needs to make a difference, which needs names.
-	isInjected func(*raftsim.Config) bool
-	needs      string
 }
 
 // Apply injects the bug into c. It also disables package raft's internal assertions, which would often end the run
@@ -52,14 +49,6 @@ func (b *Bug) Apply(c *raftsim.Config) {
 	if rule.IsStatement(b.Name) {
 		c.MaxSteps = cmp.Or(c.MaxSteps, MaxSteps)
 	}
-}
-
-// RequireInjected returns an error if the bug that was applied to c has found no client or fault to change.
-func RequireInjected(c raftsim.Config) error {
-	if b, _ := Find(c.Bug); b.isInjected != nil && !b.isInjected(&c) {
-		return fmt.Errorf("the bug %s isn't injected, because it needs %s", b.Name, b.needs)
-	}
-	return nil
 }
 
 // MaxSteps is a value of raftsim.Config.MaxSteps that ends a run whose messages multiply.

@@ -40,6 +40,9 @@ func TestScenarios(t *testing.T) {
 	for _, b := range bugs.All() {
 		t.Run(b.Name, func(t *testing.T) {
 			c := loadScenario(t, b.Name)
+			if err := bugs.RequireInjected(c.WithBugApplied().Config); err != nil {
+				t.Error(err)
+			}
 			wrong, err := fuzz.Run(&c)
 			if err != nil {
 				t.Fatal(err)

@@ -1,12 +1,9 @@
 package bugs
 
 import (
-	"slices"
-
 	"github.com/castaway-kv/castaway/internal/property"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
-	"github.com/castaway-kv/castaway/raftsim/action"
 )
 
 // diskBugs returns the injectable bugs in which a member makes a wrong assumption about its disk.
@@ -39,9 +36,7 @@ func diskBugs() []Bug {
 				"becomes leader without some committed entries.",
 			Note: "This is a disk fault rather than a wrong rule. A single member can't detect it, so the " +
 				"fault model allows it only when the other members can survive it.",
-			apply:      func(c *raftsim.Config) { c.BeyondModel = true },
-			needs:      "a disk fault that loses a sync",
-			isInjected: func(c *raftsim.Config) bool { return slices.ContainsFunc(c.Schedule, losesSync) },
+			apply: func(c *raftsim.Config) { c.BeyondModel = true },
 		},
 		{
 			Name:     "fsync-retry",
@@ -88,13 +83,4 @@ func diskBugs() []Bug {
 			},
 		},
 	}
-}
-
-func losesSync(s action.Scheduled) bool {
-	a := action.Innermost(s.Action)
-	if each, ok := a.(action.Each); ok {
-		a = each.Action
-	}
-	_, ok := a.(action.LoseSync)
-	return ok
 }

@@ -1,8 +1,6 @@
 package bugs
 
 import (
-	"slices"
-
 	"github.com/castaway-kv/castaway/internal/property"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
@@ -42,13 +40,6 @@ func serviceBugs() []Bug {
 			Note: "No member is at fault, since a lock alone can't prevent this. With a fencing token, the " +
 				"late write is refused.",
 			apply: unfence,
-			needs: "a fenced-lock client",
-			isInjected: func(c *raftsim.Config) bool {
-				return slices.ContainsFunc(c.Clients, func(x raftsim.Client) bool {
-					_, ok := x.Workload.(*unfencedLock)
-					return ok
-				})
-			},
 		},
 		{
 			Name:     "progress-overtakes",
