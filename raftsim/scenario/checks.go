@@ -210,7 +210,7 @@ func (r *Result) judgeExpectation(e Expectation) check.Check {
 	case !e.Holds:
 		c.Result = linearize.Violated
 		c.Summary = e.Failure()
-	case expectsLinearizable && isHistoryUnchecked && history.Need == check.InSomeRun:
+	case expectsLinearizable && r.facts.Coverage.IsEmpty():
 		c.Result = linearize.NotChecked
 		c.Text = e.Text + ": nothing is violated, but " + linearize.NothingToCheck
 	}

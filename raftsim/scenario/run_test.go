@@ -321,3 +321,15 @@ func TestStepsWithoutEffect(t *testing.T) {
 		}
 	}
 }
+
+// A run without requests still tests Raft, but no line may claim that it has checked linearizability.
+func TestVerdictWithoutRequests(t *testing.T) {
+	s, _ := Parse("castaway 1\nat 1s crash leader\nrun 2s\nexpect verdict linearizable")
+	r, err := Run(s, Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if line := r.ExpectationChecks()[0].String(); !r.OK() || !strings.HasPrefix(line, "? ") {
+		t.Errorf("passed: %v, with the line %q", r.OK(), line)
+	}
+}
