@@ -390,6 +390,10 @@ const backgroundClients = `
 
 func TestBackgroundClientsPass(t *testing.T) {
 	t.Parallel()
+	guide, _ := os.ReadFile("../../docs/test/simulated-cluster.md")
+	if !strings.Contains(string(guide), "simtest.Setup(`"+backgroundClients+"`)") {
+		t.Error("the guide has other clients")
+	}
 	rapid.Check(t, appendProperty(Setup(backgroundClients)))
 }
 
