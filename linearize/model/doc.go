@@ -9,10 +9,11 @@
 // responses have revealed so far, so even a read can change it. Queues, stacks, locks, and semaphores need a known
 // initial state. List a queue's elements with the head first and a stack's with the top last.
 //
-// A string that contains an integer, such as "7", equals that number. A lock's owner is the client, unless the value
-// names another. Its responses can contain a fencing token, as in Jepsen's Hazelcast tests: {:client "a" :fence 7}. If
-// the history doesn't reveal an operation's owner, it matches any owner. [Prepared] lists such choices as assumptions,
-// which you should show with every verdict.
+// A string that contains an integer, such as "7", equals that number, unless you call [Named.DistinguishTypes] first.
+//
+// A lock's owner is the client, unless the value names another. Its responses can contain a fencing token, as in
+// Jepsen's Hazelcast tests: {:client "a" :fence 7}. If the history doesn't reveal an operation's owner, it matches any
+// owner. [Prepared] lists such choices as assumptions, which you should show with every verdict.
 //
 // To check other systems, write your own [linearize.Model], which takes about twenty lines.
 //

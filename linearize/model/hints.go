@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -42,11 +41,6 @@ type hintSearch struct {
 
 // Hints implements Prepared.
 func (p *prepared[S, I, O]) Hints(v linearize.Verdict, opts linearize.Options) []string {
-	return append(p.leniencyHints(v.Result, opts), p.mistakeHints(v, opts)...)
-}
-
-// mistakeHints suggests recording mistakes that would explain v, if that is a violation.
-func (p *prepared[S, I, O]) mistakeHints(v linearize.Verdict, opts linearize.Options) []string {
 	if v.Result != linearize.Violation || len(v.Conflict) == 0 || v.Rule == linearize.RuleClientOrder {
 		return nil
 	}
@@ -70,121 +64,6 @@ func (p *prepared[S, I, O]) mistakeHints(v linearize.Verdict, opts linearize.Opt
 	t.subject = cmp.Or(t.key, "it")
 	return slices.Concat(t.initialValueHints(), t.failedOpHints(), t.similarValueHints())
 }
-
-// leniencyHints says so if the history has the given result only because different values are read as equal.
-func (p *prepared[S, I, O]) leniencyHints(result linearize.Result, opts linearize.Options) (hints []string) {
-	if result == linearize.Undecided {
-		return nil
-	}
-
-	for _, distinguish := range []func([]history.Entry) ([]history.Entry, string){
-		distinguishDigits, distinguishKeywords,
-	} {
-		strict, leniency := distinguish(p.entries)
-		if leniency == "" {
-			continue
-		}
-
-		// There is an error if the model needs a number where the history has a string.
-		verb := "depends"
-		if q, err := p.named.prepare(p.named, strict, p.options); err == nil {
-			switch q.check(opts, false).Result {
-			case result:
-				continue
-			case linearize.Undecided:
-				verb = "may depend"
-			default:
-			}
-		}
-		hints = append(hints, fmt.Sprintf("the verdict %s on reading %s", verb, leniency))
-	}
-	return hints
-}
-
-// distinguishDigits returns a copy of entries in which no string equals a number. leniency describes what that undoes,
-// or is "" if it changes nothing.
-func distinguishDigits(entries []history.Entry) (strict []history.Entry, leniency string) {
-	if !containsType[string](entries) {
-		return nil, ""
-	}
-
-	example := ""
-	hasNumbers := false
-	strict = mapScalars(entries, func(v any) any {
-		n, isNumber := toScalar(v).(int64)
-		text, isText := v.(string)
-		switch {
-		case !isNumber:
-			return v
-		case isText:
-			example = cmp.Or(example, text)
-			return strictText(text)
-		}
-		hasNumbers = true
-		return strictNumber(n)
-	})
-
-	if example == "" || !hasNumbers {
-		return nil, ""
-	}
-	return strict, fmt.Sprintf("strings such as %q as numbers", example)
-}
-
-// distinguishKeywords is like distinguishDigits, for EDN's keywords. It changes only those whose name also occurs as
-// another value, because the others may be names that the model knows, as in [:write :x 1].
-func distinguishKeywords(entries []history.Entry) (strict []history.Entry, leniency string) {
-	if !containsType[history.Keyword](entries) {
-		return nil, ""
-	}
-
-	isOtherValue := map[string]bool{}
-	mapScalars(entries, func(v any) any {
-		if _, ok := v.(history.Keyword); !ok {
-			isOtherValue[history.Text(v)] = true
-		}
-		return v
-	})
-
-	strict = mapScalars(entries, func(v any) any {
-		keyword, ok := v.(history.Keyword)
-		if !ok || !isOtherValue[string(keyword)] {
-			return v
-		}
-		leniency = cmp.Or(leniency, fmt.Sprintf("keywords such as :%s without their colon", keyword))
-		return strictText(":" + keyword)
-	})
-	return strict, leniency
-}
-
-// containsType reports whether a value or result in entries has a scalar of type T. That's much cheaper than a copy.
-func containsType[T any](entries []history.Entry) bool {
-	var contains func(v any) bool
-	contains = func(v any) bool {
-		switch v := v.(type) {
-		case []any:
-			return slices.ContainsFunc(v, contains)
-		case map[string]any:
-			//castaway:unordered the loop only tests whether any value matches
-			for _, value := range v {
-				if contains(value) {
-					return true
-				}
-			}
-		case T:
-			return true
-		}
-		return false
-	}
-	return slices.ContainsFunc(entries, func(e history.Entry) bool { return contains(e.Value) || contains(e.Result) })
-}
-
-// strictText is a string of digits that equals no number. As a name or a part of a text, it is an ordinary string.
-type strictText string
-
-// strictNumber is a number whose text differs from that of a string with the same digits, for models of texts.
-type strictNumber int64
-
-func (n strictNumber) String() string { return fmt.Sprintf("#%d", int64(n)) }
 
 // isLinearizable reports whether entries, a modified copy of the history, are linearizable from the given initial
 // state. It returns false if the step budget is used up or the model rejects the input.
@@ -339,35 +218,6 @@ func (t *hintSearch) similarValueHints() []string {
 	return nil
 }
 
-// mapScalars returns a copy of entries in which change has replaced each scalar in the values and results.
-func mapScalars(entries []history.Entry, change func(any) any) []history.Entry {
-	var walk func(any) any
-	walk = func(v any) any {
-		switch v := v.(type) {
-		case []any:
-			list := make([]any, len(v))
-			for i := range v {
-				list[i] = walk(v[i])
-			}
-			return list
-		case map[string]any:
-			fields := map[string]any{}
-			for _, name := range slices.Sorted(maps.Keys(v)) {
-				fields[name] = walk(v[name])
-			}
-			return fields
-		}
-		return change(v)
-	}
-
-	entries = slices.Clone(entries)
-	for i := range entries {
-		entries[i].Value = walk(entries[i].Value)
-		entries[i].Result = walk(entries[i].Result)
-	}
-	return entries
-}
-
 // normalizeLoosely normalizes case, white space, number format and spellings of nil, so that similar values become
 // equal.
 func normalizeLoosely(v any) string {
@@ -388,8 +238,9 @@ func normalizeLoosely(v any) string {
 
 // formatForHint formats a value for a hint, so that strings can be distinguished from other types.
 func formatForHint(v any) string {
-	if text, ok := v.(string); ok {
-		return fmt.Sprintf("the text %q", text)
+	switch v.(type) {
+	case string, strictText:
+		return fmt.Sprintf("the text %q", v)
 	}
 	return history.Text(v)
 }

@@ -95,7 +95,7 @@ func parseScalar(text string) any {
 		return text == "true"
 	}
 	if inner, ok := strings.CutPrefix(text, `"`); ok {
-		text = strings.TrimSuffix(inner, `"`)
+		return strings.TrimSuffix(inner, `"`) // even "7", for DistinguishTypes
 	}
 	return toScalar(text)
 }

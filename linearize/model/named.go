@@ -45,8 +45,7 @@ type Prepared interface {
 	// Describe formats operation i of the history, with its response, for display.
 	Describe(i int) string
 	// Hints suggests recording mistakes, such as a wrong initial value, that would explain a violation, one sentence
-	// each. It also says if the verdict depends on reading strings as numbers, or keywords as strings. Each statement
-	// was verified by checking the changed history.
+	// each. Each statement was verified by checking the changed history.
 	Hints(linearize.Verdict, linearize.Options) []string
 	// Assumptions lists the choices that the model has made in interpreting the history and in reaching the verdict.
 	Assumptions(linearize.Verdict) linearize.Assumptions
@@ -102,6 +101,7 @@ func (n Named) Prepare(entries []history.Entry, options Options) (Prepared, erro
 	if key := options.Initial.unusedKey(entries); key != "" {
 		return nil, initialError(n, fmt.Errorf("no operation has the key %s", key))
 	}
+	options.Initial = options.Initial.mapScalars(toScalar)
 	return n.prepare(n, entries, options)
 }
 

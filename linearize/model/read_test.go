@@ -153,25 +153,25 @@ func TestVerdictsAndHints(t *testing.T) {
 		result                        linearize.Result
 		hints                         string
 	}{
-		{"text and number", "register", "", "write 7 => ok\n read => ok \"7\"", linearize.Linearizable, `the verdict depends on reading strings such as "7" as numbers`},
-		{"text and number in a set", "set", "", "add 7 => ok\n read => ok [\"7\"]", linearize.Linearizable, `the verdict depends on reading strings such as "7" as numbers`},
+		{"text and number", "register", "", "write 7 => ok\n read => ok \"7\"", linearize.Linearizable, ""},
+		{"text and number in a set", "set", "", "add 7 => ok\n read => ok [\"7\"]", linearize.Linearizable, ""},
 		{"text and number apart", "register", "", "write 7 => ok\n write \"8\" => ok\n read => ok \"8\"", linearize.Linearizable, ""},
-		{"text for a sum", "counter", "", "add 1 => ok\n add 3 => ok\n read => ok \"4\"", linearize.Linearizable, `the verdict depends on reading strings such as "4" as numbers`},
-		{"text and number in a violation", "set", "", "add 7 => ok\n contains \"7\" => ok false", linearize.Violation, `the verdict depends on reading strings such as "7" as numbers`},
-		{"text for a number in a text", "append-kv", "", "put 7 => ok\n get => ok \"7\"", linearize.Linearizable, `the verdict depends on reading strings such as "7" as numbers`},
-		{"text and number in a queue", "queue", "", "enqueue 7 => ok\n dequeue => ok \"7\"", linearize.Linearizable, `the verdict depends on reading strings such as "7" as numbers`},
+		{"text for a sum", "counter", "", "add 1 => ok\n add 3 => ok\n read => ok \"4\"", linearize.Linearizable, ""},
+		{"text and number in a violation", "set", "", "add 7 => ok\n contains \"7\" => ok false", linearize.Violation, ""},
+		{"text for a number in a text", "append-kv", "", "put 7 => ok\n get => ok \"7\"", linearize.Linearizable, ""},
+		{"text and number in a queue", "queue", "", "enqueue 7 => ok\n dequeue => ok \"7\"", linearize.Linearizable, ""},
 		{"digits in a text", "append-kv", "", "put 7 => ok\n put \"1\" => ok\n append \"2\" => ok\n get => ok \"12\"", linearize.Linearizable, ""},
 		{"digits as names", "bank", "", `read => ok {"1" 5 "2" 5}
 			transfer {:from "1" :to "2" :amount 1} => ok
 			read => ok {"1" 4 "2" 6}`, linearize.Linearizable, ""},
-		{"keyword and text", "register", "", "write :a => ok\n read => ok \"a\"", linearize.Linearizable, "the verdict depends on reading keywords such as :a without their colon"},
+		{"keyword and text", "register", "", "write :a => ok\n read => ok \"a\"", linearize.Linearizable, ""},
 		{"keyword and text apart", "register", "", "write :a => ok\n write \"a\" => ok\n read => ok \"a\"", linearize.Linearizable, ""},
 		{"no number", "register", "", "write 7 => ok\n read => ok \"07\"", linearize.Violation, `it would be linearizable if the text "07" and 7 were the same`},
 		{"true and its text", "register", "", "write true => ok\n read => ok \"true\"", linearize.Violation, `it would be linearizable if the text "true" and true were the same`},
 		{"a text and two", "register", "", `write ["a b"] => ok
 			read => ok ["a" "b"]`, linearize.Violation, ""},
 		{"a list and its text", "register", "", "write [] => ok\n read => ok \"[]\"", linearize.Violation, ""},
-		{"the same map", "register", "", "write {:a 1 :b [2]} => ok\n read => ok {\"b\" [\"2\"] \"a\" 1}", linearize.Linearizable, `the verdict depends on reading strings such as "2" as numbers`},
+		{"the same map", "register", "", "write {:a 1 :b [2]} => ok\n read => ok {\"b\" [\"2\"] \"a\" 1}", linearize.Linearizable, ""},
 		{"another beginning", "cas-register", "", "read => ok 0\n cas [0 3] => ok\n read => ok 3", linearize.Violation, "it would be linearizable if the initial value were 0: --initial 0"},
 		{"other data", "multi-register", "", "txn [[:r x nil] [:r y nil]] => ok [[:r x 1] [:r y 2]]", linearize.Violation, "it would be linearizable with other initial data: --initial observed"},
 		{"keys that begin", "multi-register", "x=1 y=2", "txn [[:r x nil] [:r y nil]] => ok [[:r x 1] [:r y 2]]", linearize.Linearizable, ""},
@@ -293,19 +293,38 @@ func TestDrains(t *testing.T) {
 	}
 }
 
-// A check without strings as numbers that runs out of steps proves nothing.
-func TestUndecidedLeniency(t *testing.T) {
-	m, _ := model.Find("register")
-	p, err := m.Prepare(parseEntries(t, `write 7 => ok
-		write "8" => ok
-		write "8" => ok
-		read => ok "8"`), model.Options{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	hints := p.Hints(p.Check(linearize.Options{}), linearize.Options{Steps: 1})
-	if len(hints) != 1 || !strings.Contains(hints[0], "may depend") {
-		t.Errorf("hints: %q", hints)
+func TestDistinguishTypes(t *testing.T) {
+	const pass, fail = linearize.Linearizable, linearize.Violation
+	for _, c := range []struct {
+		model, initial, history string
+		result                  linearize.Result
+		difference              string
+	}{
+		{"register", "", "write 7 => ok\n read => ok \"7\"", fail, `"7" differs from 7`},
+		{"register", "", "write 7 => ok\n write \"8\" => ok\n read => ok \"8\"", pass, `"8" differs from 8`},
+		{"register", "", "write \"7\" => ok\n read => ok \"7\"", pass, ""},
+		{"register", "", "write :a => ok\n read => ok \"a\"", fail, `:a differs from "a"`},
+		{"register", "", "write {:b [2]} => ok\n read => ok {\"b\" [\"2\"]}", fail, `"2" differs from 2`},
+		{"register", "0", "read => ok \"0\"", pass, ""},
+		{"register", "0", "read => ok \"0\"\n write 1 => ok", fail, `"0" differs from 0`},
+		{"register", `"0"`, "read => ok \"0\"\n write 1 => ok", pass, `"0" differs from 0`},
+		{"queue", `["0",1]`, "dequeue => ok \"0\"\n dequeue => ok 1", pass, `"0" differs from 0`},
+		{"queue", `["0"]`, "dequeue => ok 0", pass, ""},
+		{"set", "", "add 7 => ok\n contains \"7\" => ok false", pass, `"7" differs from 7`},
+		{"append-kv", "", "put 7 => ok\n get => ok \"7\"", fail, `"7" differs from 7`},
+		{"append-kv", "", "put 7 => ok\n put \"1\" => ok\n append \"2\" => ok\n get => ok \"12\"", pass, `"1" differs from 1`},
+		{"multi-register", `1="2"`, "txn [[:r 1 nil]] => ok [[:r 1 \"2\"]]", pass, `"2" differs from 2`},
+	} {
+		m, _ := model.Find(c.model)
+		initial, _ := model.ParseInitial(strings.Fields(c.initial))
+		entries, initial, difference := m.DistinguishTypes(parseEntries(t, c.history), initial)
+		p, err := m.Prepare(entries, model.Options{Initial: initial})
+		if err != nil {
+			t.Fatalf("%s: %v", c.history, err)
+		}
+		if v := p.Check(linearize.Options{}); v.Result != c.result || difference != c.difference {
+			t.Errorf("%s: %v if %s, want %v if %s", c.history, v, difference, c.result, c.difference)
+		}
 	}
 }
 

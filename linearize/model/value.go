@@ -23,8 +23,6 @@ func toScalar(v any) any {
 	switch v := v.(type) {
 	case nil, bool, int64, composite, strictText:
 		return v
-	case strictNumber:
-		return int64(v)
 	case []any:
 		return composite("[" + strings.Join(lists.Map(v, formatElement), " ") + "]")
 	case map[string]any:

@@ -21,7 +21,7 @@ import (
 type checkFlags struct {
 	model, format, report string
 	checker, order        string
-	results               string
+	results, types        string
 	initial               []string
 	timeout               time.Duration
 	steps                 int64
@@ -66,7 +66,7 @@ Guide: docs/test/histories.md`,
   castaway check lost --report history.html`,
 		Annotations: cli.FlagGroups(`Common flags: model initial report json quiet verbose help
 
-Reading the history: format order results independent separate-keys
+Reading the history: format order results types independent separate-keys
 
 The search: timeout steps checker`),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -92,6 +92,8 @@ The search: timeout steps checker`),
 	f.StringVar(&flags.results, "results", "",
 		"`reading` of true from a set's add or remove, a failed dequeue or pop, and a bank's transfer: strict if "+
 			"they describe the contents (so a bank has no overdrafts), or loose (default: both must pass)")
+	f.StringVar(&flags.types, "types", "",
+		"`reading` of values such as \"7\" and 7: strict if they differ, or loose (default: both must agree)")
 	f.DurationVar(&flags.timeout, "timeout", 0, "give up after this `time`, such as 30s (default: no limit)")
 	f.Int64Var(&flags.steps, "steps", 0,
 		"give up a search after this `number` of steps; unlike --timeout, this gives the same verdict on every machine")
@@ -121,10 +123,10 @@ const (
 	valuesModel = "etcd-no-revisions"
 )
 
-// The values of --order and --results.
+// The values of --order, and those of --results and --types.
 const (
 	timesOrder, linesOrder      = "times", "lines"
-	strictResults, looseResults = "strict", "loose"
+	strictReading, looseReading = "strict", "loose"
 )
 
 // runCheck checks each history file in args. It returns cli.ErrCheckFailed if any history has a violation, and
@@ -140,8 +142,10 @@ func runCheck(cmd *cobra.Command, args []string, flags *checkFlags) error {
 	if !slices.Contains([]string{"", timesOrder, linesOrder}, flags.order) {
 		return fmt.Errorf("--order: unknown order %q: use %s or %s", flags.order, timesOrder, linesOrder)
 	}
-	if !slices.Contains([]string{"", strictResults, looseResults}, flags.results) {
-		return fmt.Errorf("--results: unknown reading %q: use %s or %s", flags.results, strictResults, looseResults)
+	for _, flag := range [][2]string{{"results", flags.results}, {"types", flags.types}} {
+		if !slices.Contains([]string{"", strictReading, looseReading}, flag[1]) {
+			return fmt.Errorf("--%s: unknown reading %q: use strict or loose", flag[0], flag[1])
+		}
 	}
 
 	format, err := history.ParseFormat(flags.format)
@@ -195,6 +199,6 @@ func runCheck(cmd *cobra.Command, args []string, flags *checkFlags) error {
 		verdicts = append(verdicts, c.verdict)
 	}
 	return conclude(out, verdicts, flags,
-		cli.GivenFlags(cmd, "model", "checker", "initial", "format", "order", "results", "timeout", "steps",
+		cli.GivenFlags(cmd, "model", "checker", "initial", "format", "order", "results", "types", "timeout", "steps",
 			"independent", "separate-keys"))
 }

@@ -25,6 +25,8 @@ type findings struct {
 	explanation linearize.Explanation
 	// doubt says why a linearization doesn't count as a pass, if so.
 	doubt string
+	// ambiguity says which flag must settle the verdict, be it a pass or a violation, if one must.
+	ambiguity string
 	// porcupine is set if it has reached the verdict on its own, and can draw the history.
 	porcupine *crosscheck.Checker
 	// isShortcut is set if only a pass will be reported.
@@ -123,11 +125,13 @@ func (c *fileChecker) checkModel(f *findings) error {
 	if !ok {
 		return fmt.Errorf("unknown model %q: use --model with one of %s", f.model, strings.Join(modelNames(), ", "))
 	}
-	strictModel, strict, meaning := m.ReadStrictly(f.file.Entries)
-	if c.flags.results == strictResults {
-		m, f.file.Entries = strictModel, strict
-	}
 	modelOptions := model.Options{Initial: c.initial, Guessed: f.guessReason != ""}
+	if c.flags.types == strictReading {
+		f.file.Entries, modelOptions.Initial, _ = m.DistinguishTypes(f.file.Entries, c.initial)
+	}
+	if c.flags.results == strictReading {
+		m, f.file.Entries, _ = m.ReadStrictly(f.file.Entries)
+	}
 	p, err := m.Prepare(f.file.Entries, modelOptions)
 	if err != nil {
 		return err
@@ -143,6 +147,11 @@ func (c *fileChecker) checkModel(f *findings) error {
 		c.checkWithPorcupine(f, p.Porcupine(), p)
 	} else {
 		f.verdict = crosscheck.Fallback(p.Check(options), p.Porcupine, options)
+	}
+
+	f.doubt = p.Unconstrained()
+	f.ambiguity = c.findAmbiguity(f, m, modelOptions.Initial)
+	if c.flags.checker != porcupineChecker {
 		if !c.acceptVerdict(f) {
 			return nil
 		}
@@ -151,26 +160,46 @@ func (c *fileChecker) checkModel(f *findings) error {
 
 	f.explanation.Hints = append(f.explanation.Hints, p.Hints(f.verdict, options)...)
 	f.explanation.Assumptions = p.Assumptions(f.verdict)
-	f.doubt = p.Unconstrained()
-
-	// The strict reading only adds conditions, so a violation doesn't depend on it.
-	wouldPass := f.verdict.Result == linearize.Linearizable && f.doubt == ""
-	if wouldPass && meaning != "" && c.flags.results == "" {
-		if p, err = strictModel.Prepare(strict, modelOptions); err != nil {
-			return err
-		}
-		result := crosscheck.Fallback(p.Check(options), p.Porcupine, options).Result
-		if result != linearize.Linearizable {
-			f.doubt = fmt.Sprintf("the history is %s if %s: use --results %s if so, and otherwise --results %s",
-				result.Describe(), meaning, strictResults, looseResults)
-		}
-	}
 	return f.verdict.Err
+}
+
+// findAmbiguity returns a sentence that asks for a flag if the verdict on f changes in a reading that no flag has ruled
+// out. Otherwise, it returns "".
+func (c *fileChecker) findAmbiguity(f *findings, m model.Named, initial model.Initial) string {
+	entries, options := f.file.Entries, c.options(f.file)
+	recheck := func(flag, meaning string) string {
+		if meaning == "" || f.result() == linearize.Undecided {
+			return ""
+		}
+
+		result := linearize.Violation // if the model refuses a value in this reading, such as a string for a counter
+		if p, err := m.Prepare(entries, model.Options{Initial: initial}); err == nil {
+			result = crosscheck.Fallback(p.Check(options), p.Porcupine, options).Result
+		}
+		if result == f.verdict.Result {
+			return ""
+		}
+		return fmt.Sprintf("the history is %s if %s: use %s strict if so, and otherwise %[3]s loose",
+			result.Describe(), meaning, flag)
+	}
+
+	// Strict results only add conditions, so a violation doesn't depend on them. A pass must survive them together
+	// with strict types.
+	var meaning, ambiguity string
+	if c.flags.results == "" && f.verdict.Result == linearize.Linearizable {
+		m, entries, meaning = m.ReadStrictly(entries)
+		ambiguity = recheck("--results", meaning)
+	}
+	if c.flags.types == "" && ambiguity == "" {
+		entries, initial, meaning = m.DistinguishTypes(entries, initial)
+		ambiguity = recheck("--types", meaning)
+	}
+	return ambiguity
 }
 
 // acceptVerdict reports whether f's verdict will be shown. It's called before the explanation, which can take a while.
 func (c *fileChecker) acceptVerdict(f *findings) bool {
-	if !f.isShortcut && f.verdict.Result == linearize.Violation {
+	if !f.isShortcut && f.result() == linearize.Violation {
 		cli.MarkFailed(c.ctx)
 	}
 	return !f.isShortcut || f.verdict.Result == linearize.Linearizable

@@ -2,6 +2,7 @@ package histories
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"slices"
@@ -33,7 +34,7 @@ func (f *findings) result() linearize.Result {
 	switch {
 	case linearize.FirstViolated(f.explanation.Guarantees) != nil:
 		return linearize.Violation
-	case f.verdict.Result == linearize.Linearizable && (f.verdict.Completed == 0 || f.doubt != ""):
+	case f.ambiguity != "", f.verdict.Result == linearize.Linearizable && (f.verdict.Completed == 0 || f.doubt != ""):
 		return linearize.Undecided
 	}
 	return f.verdict.Result
@@ -53,7 +54,7 @@ func (f *findings) explain() linearize.Explanation {
 	case f.verdict.Completed == 0:
 		e.Reason = linearize.NothingToCheck
 	default:
-		e.Reason = f.doubt
+		e.Reason = cmp.Or(f.ambiguity, f.doubt)
 	}
 
 	for _, section := range [][]linearize.CoreOperation{e.Core, e.Timeouts, e.StaleReads} {
