@@ -64,8 +64,8 @@ export class Presence {
   }
 
   /**
-   * Notes that the page is entering the back/forward cache. The locks and the channel are left to the browser, so that
-   * the owner still gets the calls from the page's own listeners of `pagehide`.
+   * Notes that the page is being unloaded or cached. The locks and the channel are left to the browser, so that the
+   * owner still gets the calls from the page's own listeners of `pagehide`.
    */
   leave(): void {
     this.#state = "gone";

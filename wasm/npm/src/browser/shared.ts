@@ -185,7 +185,7 @@ export class SharedConnection implements Connection {
 
     followLifecycle(
       {
-        unload: () => this.#announceLeaving(),
+        unload: () => this.#unload(),
         freeze: () => this.#withdraw(),
         resume: () => this.#requeue(),
         enterCache: () => this.#enterCache(),
@@ -232,6 +232,15 @@ export class SharedConnection implements Connection {
     this.#candidate?.terminate();
     this.#candidate = undefined;
     if (wasOwner) this.#endSession();
+  }
+
+  /**
+   * WebKit rejects the Web Locks of a page that it unloads, which mustn't look like `destroy`. If that error ended a
+   * top-level await, WebKit would spin forever, and keep the store's files and locks from the other tabs.
+   */
+  #unload(): void {
+    this.#announceLeaving();
+    this.#presence.leave();
   }
 
   #enterCache(): void {

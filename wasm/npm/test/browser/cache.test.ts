@@ -166,3 +166,10 @@ test("a page returns to a store into which a snapshot was imported", async () =>
   await leaveCache(page);
   expect(await get(page, "k")).toBe("imported");
 });
+
+test("a page that loses its Web Locks while it's unloaded doesn't report the store as destroyed", async () => {
+  const page = await tab("unloaded");
+  await page.evaluate(() => dispatchEvent(new PageTransitionEvent("pagehide", { persisted: false })));
+  await page.evaluate(dropLocks);
+  expect(await get(page, "k")).toBeUndefined();
+});
