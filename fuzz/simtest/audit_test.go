@@ -258,21 +258,21 @@ func clockFindingIn(method string) string {
 
 func TestAuditNamesTheMethod(t *testing.T) {
 	for want, variants := range map[string][]string{
-		"Apply is not deterministic": {"global", "map order"},
-		"Query is not deterministic": {"Query in map order"},
-		"Save is not deterministic":  {"Save in map order"},
-		clockFindingIn("Apply"):      {"date", "deadline", "nanoseconds"},
-		clockFindingIn("Query"):      {"Query shows the date"},
-		clockFindingIn("Save"):       {"Save shows the date"},
-		"Save or Restore depends":    {"expires"},
-		"a returned string changes":  {"reused buffer"},
-		"Query changes":              {"Query sorts", "stale cache"},
-		"Save changes":               {"Save sorts"},
-		"Save panics":                {"Save panics"},
-		"Clone does not copy":        {"forgotten setting"},
-		sharingFinding:               {"shared map", "shared array", "shared cache"},
-		"Save and Restore":           {"forgotten duplicates", "drops all", "error", "nil map"},
-		receiverFinding:              {"merges", "keeps Query's cache", "keeps Save's cache"},
+		"Apply is not deterministic":                       {"global", "map order"},
+		"Query is not deterministic":                       {"Query in map order"},
+		"Save is not deterministic":                        {"Save in map order"},
+		clockFindingIn("Apply"):                            {"date", "deadline", "nanoseconds"},
+		clockFindingIn("Query"):                            {"Query shows the date"},
+		clockFindingIn("Save"):                             {"Save shows the date"},
+		"Save and Restore do not preserve the state under": {"expires"},
+		"a returned string changes":                        {"reused buffer"},
+		"Query changes":                                    {"Query sorts", "stale cache"},
+		"Save changes":                                     {"Save sorts"},
+		"Save panics":                                      {"Save panics"},
+		"Clone does not copy":                              {"forgotten setting"},
+		sharingFinding:                                     {"shared map", "shared array", "shared cache"},
+		"Save and Restore":                                 {"forgotten duplicates", "drops all", "error", "nil map"},
+		receiverFinding:                                    {"merges", "keeps Query's cache", "keeps Save's cache"},
 	} {
 		for _, variant := range variants {
 			if finding, detail := auditQueue(t, variant); !strings.HasPrefix(finding, want) {

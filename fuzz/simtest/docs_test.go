@@ -30,7 +30,7 @@ func TestGuide(t *testing.T) {
 	const guide = "docs/test/simulated-cluster.md"
 	root, _ := filepath.Abs("../..")
 	dir := t.TempDir()
-	files := codeBlocks(t, guide, "go")
+	files := slices.DeleteFunc(codeBlocks(t, guide, "go"), func(s string) bool { return !strings.HasPrefix(s, "package") })
 
 	goTest := func(edits *strings.Replacer, flags string) (string, error) {
 		for i, name := range []string{"counter", "leader", "append", "votes"} {

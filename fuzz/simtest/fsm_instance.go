@@ -68,7 +68,7 @@ func (f *fsmSubject[M, C]) describe(d *difference, cause *treatment) string {
 	last := len(d.script) - 1
 	calls := func(x *execution) string {
 		instance, _ := x.instance.(*fsmInstance[M, C])
-		return "\nA new instance gets these calls:\n" + indent(strings.Join(instance.calls, "\n")) + "\n"
+		return "\nA new instance gets these calls:\n" + indent(cmp.Or(strings.Join(instance.calls, "\n"), "New()")) + "\n"
 	}
 	for _, x := range []*execution{d.first, d.second} {
 		if failure := x.failureAt(last); failure != "" {
@@ -335,18 +335,26 @@ func (x *fsmInstance[M, C]) call(name string, f func() error) {
 
 // renderOptions make equal values look alike, and keep what JSON would drop or refuse.
 var renderOptions = json.JoinOptions(json.Deterministic(true), json.WithMarshalers(json.JoinMarshalers(
-	json.MarshalFunc(func(err error) ([]byte, error) { return json.Marshal(readable(err.Error())) }),
-	json.MarshalFunc(func(s string) ([]byte, error) { return json.Marshal(readable(s)) }),
-	json.MarshalFunc(func(b []byte) ([]byte, error) { return json.Marshal(readable(string(b))) }),
+	json.MarshalFunc(func(err error) ([]byte, error) { return marshalText(err.Error()) }),
+	json.MarshalFunc(func(b []byte) ([]byte, error) { return marshalText(string(b)) }),
+	json.MarshalFunc(marshalText),
 	json.MarshalFunc(func(d time.Duration) ([]byte, error) { return json.Marshal(d.String()) }),
 )))
 
+// marshalText returns s as a JSON string. Bytes that aren't text become a Go literal first, so none is lost.
+func marshalText(s string) ([]byte, error) {
+	if !utf8.ValidString(s) {
+		s = strconv.Quote(s)
+	}
+	return json.Marshal(s)
+}
+
 // render returns a text that is equal for equal values.
-func render(v any) (string, error) {
+func render(v any, options ...json.Options) (string, error) {
 	if s, isString := v.(string); isString {
 		return s, nil
 	}
-	text, err := json.Marshal(v, renderOptions)
+	text, err := json.Marshal(v, append(options, renderOptions)...)
 	if err != nil {
 		return "", fmt.Errorf("a %T can't be compared as JSON, so return a string instead: %w", v,
 			cmp.Or(errors.Unwrap(err), err))
@@ -354,9 +362,9 @@ func render(v any) (string, error) {
 	return string(text), nil
 }
 
-// readable returns s, or a Go literal for it if it isn't text.
+// readable returns s, or a Go literal for it if it isn't one line of text.
 func readable(s string) string {
-	if utf8.ValidString(s) && !strings.ContainsFunc(s, func(r rune) bool { return !strconv.IsPrint(r) }) {
+	if strconv.CanBackquote(s) {
 		return s
 	}
 	return strconv.Quote(s)
@@ -372,7 +380,8 @@ func formatCommand(command any) string {
 	case fmt.Stringer:
 		return readable(c.String())
 	}
-	if text, err := render(command); err == nil { // unlike %+v, this follows pointers
+	// Unlike %+v, this follows pointers.
+	if text, err := render(command, json.OmitZeroStructFields(true)); err == nil {
 		return text
 	}
 	return fmt.Sprintf("%+v", command)

@@ -67,7 +67,8 @@ var treatments = []*treatment{
 		afterCheckpoints(persistLate),
 	},
 	{
-		withClock, "Save or Restore depends on the clock", "dropping expired entries; restarting timers",
+		withClock, "Save and Restore do not preserve the state under a later clock",
+		"dropping expired entries; restarting timers; a mistake in code that only runs for old entries",
 		func(script []step) []step { return waitLong(atCheckpoints(restoreFresh)(script)) },
 	},
 }
