@@ -31,6 +31,9 @@ type client struct {
 	// workload generates the client's requests. It is nil if the client has none, or once the workload has finished.
 	workload Workload
 	source   turnSource
+	// needsCopies is set unless the workload is one of ours. Those never change a request or a response, and copying
+	// would slow their runs down by a tenth.
+	needsCopies bool
 	// lastResult is the outcome of the workload's last request, kept for the next call of Workload.Next.
 	lastResult *LastResult
 	// nextRequest holds a request from the workload until the delay that the workload asked for has elapsed.
@@ -125,6 +128,7 @@ func (w *World) newClient(i int) client {
 	}
 
 	c.workload = config.Workload.Clone()
+	c.needsCopies = deep.PackageOf(c.workload) != deep.PackageOf(w)+"/workload"
 	w.scheduleTurn(&c, 0)
 	return c
 }
@@ -449,7 +453,10 @@ func (w *World) endAttempt(c *client, op record.Op, endEvent trace.Event) {
 	c.op = -1
 	// A workload sees only the results of its own requests, not those of Invoke actions.
 	if !c.isManual {
-		c.lastResult = &LastResult{deep.Copy(op.Request), op.Called, deep.Copy(op.Response), op.Err}
+		c.lastResult = &LastResult{op.Request, op.Called, op.Response, op.Err}
+		if c.needsCopies {
+			c.lastResult.Request, c.lastResult.Response = deep.Copy(op.Request), deep.Copy(op.Response)
+		}
 	}
 	if c.watcher.resyncing {
 		// This was the read with which the client recovers from a compacted watch.

@@ -175,7 +175,10 @@ func (w *World) pollWorkload(c *client) bool {
 	}
 
 	w.setClaim(c, t.Claim)
-	c.nextRequest = deep.Copy(request)
+	c.nextRequest = request
+	if c.needsCopies {
+		c.nextRequest = deep.Copy(request)
+	}
 
 	pause := t.Pause
 	// A workload with nothing to send must wait, so that virtual time advances.

@@ -11,9 +11,21 @@ func Copy[T any](v T) T {
 	return v
 }
 
+// PackageOf returns the path of the package that declares the type of v, or of what v points to.
+func PackageOf(v any) string {
+	t := reflect.TypeOf(v)
+	switch {
+	case t == nil:
+		return ""
+	case t.Kind() == reflect.Pointer:
+		return t.Elem().PkgPath()
+	}
+	return t.PkgPath()
+}
+
 // detach replaces whatever v refers to with a copy.
 func detach(v reflect.Value) {
-	if !v.CanSet() || v.IsZero() {
+	if !v.CanSet() {
 		return
 	}
 
@@ -23,11 +35,17 @@ func detach(v reflect.Value) {
 			detach(v.Field(i))
 		}
 	case reflect.Slice:
+		if v.Cap() == 0 {
+			return
+		}
 		v.Set(reflect.AppendSlice(v.Slice3(0, 0, 0), v))
 		for i := range v.Len() {
 			detach(v.Index(i))
 		}
 	case reflect.Pointer, reflect.Interface:
+		if v.IsNil() {
+			return
+		}
 		target := reflect.New(v.Elem().Type()).Elem()
 		target.Set(v.Elem())
 		detach(target)
