@@ -57,7 +57,8 @@ type Cluster struct {
 //
 // When the test ends, the cluster calls [Cluster.Recover], reads all keys, and checks the whole run.
 // If either those checks or the test itself failed, it prints the run as a scenario. The test also fails if
-// it tested nothing, because it never used the cluster or because none of its requests got a response.
+// it tested nothing, because it never used the cluster or because no request got a response, counting
+// those of background clients.
 //
 // # Property tests
 //

@@ -99,7 +99,7 @@ func (c *Cluster) skipCase(reason string) {
 	c.property.Skip("simtest: ", reason)
 }
 
-// whyUntested explains why the test's own calls have tested nothing, or returns "".
+// whyUntested explains why the run so far has tested nothing, or returns "".
 func (c *Cluster) whyUntested() string {
 	if err := bugs.RequireInjected(c.world.Config()); err != nil {
 		return err.Error()

@@ -18,7 +18,8 @@ import (
 // hashicorp/raft, dragonboat, or etcd's raft. Only one instance exists at a time, so M may use global variables, as
 // long as New resets them.
 //
-// The results of Apply and State are compared as JSON, and errors by their text, so unexported fields are ignored.
+// The results of Apply and State are compared as JSON, and errors by their text. So a field doesn't count if it's
+// unexported, or if a tag or a MarshalJSON method leaves it out.
 type FSM[M, C any] struct {
 	// New returns an instance. dir is an empty directory, except after a restart (see OnDisk).
 	New func(dir string) (M, error)
@@ -37,18 +38,16 @@ type FSM[M, C any] struct {
 	// snapshots lose.
 	State func(m M) any
 
-	// Snapshot captures the state. m may apply more commands before persist is called. If your library doesn't allow
-	// that, save the state right away, and have persist write those bytes.
+	// Snapshot captures the state. m may apply more commands before persist is called, and if one of them waits for the
+	// snapshot, persist is called from another goroutine. If your library allows no commands in between, save the state
+	// right away, and have persist write those bytes.
 	Snapshot func(m M) (persist func(*Sink) error, err error)
 	// Restore replaces the state of m with a snapshot.
 	Restore func(m M, snapshot io.ReadCloser) error
 }
 
 // Sink receives a snapshot. It's an io.Writer, and it implements hashicorp/raft's SnapshotSink.
-type Sink struct {
-	data       bytes.Buffer
-	isCanceled bool
-}
+type Sink struct{ data bytes.Buffer }
 
 // Write adds to the snapshot.
 func (s *Sink) Write(p []byte) (int, error) { return s.data.Write(p) }
@@ -56,11 +55,8 @@ func (s *Sink) Write(p []byte) (int, error) { return s.data.Write(p) }
 // ID returns a constant.
 func (*Sink) ID() string { return "simtest" }
 
-// Cancel abandons the snapshot, which fails the test.
-func (s *Sink) Cancel() error {
-	s.isCanceled = true
-	return nil
-}
+// Cancel does nothing.
+func (*Sink) Cancel() error { return nil }
 
 // Close does nothing.
 func (*Sink) Close() error { return nil }

@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 	"unicode/utf8"
 
@@ -97,6 +98,8 @@ type fsmInstance[M, C any] struct {
 	m      M
 	dir    string
 	isOpen bool
+	// hasClock is set from the first wait, which only a simulated clock has.
+	hasClock bool
 	// hasNewCommand is set from a command until the next snapshot or restore. Libraries take no snapshot without one.
 	hasNewCommand bool
 
@@ -105,13 +108,16 @@ type fsmInstance[M, C any] struct {
 	detour   statement
 	detoured []uint64
 	persist  func() []byte
+	// unblock persists the last snapshot early, from any goroutine.
+	unblock func()
 	// A leader doesn't fall behind, but adds the snapshots to sent with which another instance catches up.
 	isLeader bool
 	sent     [][]byte
 
 	// calls lists what the user's code has been asked to do, except for State.
-	calls   []string
-	failure string
+	calls       []string
+	failure     string
+	hasPanicked bool
 }
 
 // errFailed is the panic that ends a step once fsmInstance.failure is set.
@@ -120,7 +126,7 @@ var errFailed = errors.New("simtest: the step has failed")
 func (x *fsmInstance[M, C]) execute(s step) (result, failure string) {
 	defer func() {
 		if problem := recover(); problem != nil && x.failure == "" {
-			x.failure = cmp.Or(x.probe.lastFailure, fmt.Sprint(problem))
+			x.failure, x.hasPanicked = cmp.Or(x.probe.lastFailure, fmt.Sprint(problem)), true
 		}
 		failure = x.failure
 	}()
@@ -128,6 +134,12 @@ func (x *fsmInstance[M, C]) execute(s step) (result, failure string) {
 	switch {
 	case s.statement == finish:
 		defer os.RemoveAll(x.dir) //nolint:errcheck // the test removes the root anyway
+		if x.hasPanicked {        // it may still hold a lock that Close needs
+			break
+		}
+		if x.detour == persistLate { // Close may wait for the snapshot
+			x.persist()
+		}
 		x.close()
 		for _, e := range x.log {
 			if x.failure == "" && formatCommand(e.command) != e.text {
@@ -202,6 +214,7 @@ func (x *fsmInstance[M, C]) useSnapshot(s statement) {
 func (x *fsmInstance[M, C]) endDetour() {
 	switch {
 	case x.detour == persistLate:
+		x.detour = ""
 		x.restoreIntoNew(x.persist())
 		for _, index := range x.detoured {
 			x.apply(index) // no client waits for the result, so a snapshot may be ahead if commands are idempotent
@@ -216,10 +229,11 @@ func (x *fsmInstance[M, C]) endDetour() {
 	x.detour, x.detoured = "", nil
 }
 
-// wait lets time pass. An open instance may have goroutines that tick all the while, so it waits for minutes at most.
+// wait lets time pass. Once there has been an instance, its goroutines may tick all the while, so only minutes pass.
 func (x *fsmInstance[M, C]) wait(s statement) {
+	x.hasClock = true
 	pause := waits[s]
-	if x.isOpen {
+	if x.dir != "" {
 		pause = min(pause, 10*time.Minute+waits[waitSecond])
 		x.note("// %v pass", pause.Round(time.Second))
 	} else {
@@ -270,6 +284,11 @@ func (x *fsmInstance[M, C]) apply(index uint64) (result string) {
 	e := x.entry(index)
 	x.note("Apply(%d, %s)", index, e.text)
 	x.hasNewCommand = true
+	if x.detour == persistLate {
+		const patience = 250 * time.Millisecond
+		defer time.AfterFunc(patience, x.unblock).Stop()
+	}
+
 	x.call("Apply", func() (err error) {
 		result, err = render(x.Apply(x.m, index, e.command))
 		return err
@@ -294,20 +313,26 @@ func (x *fsmInstance[M, C]) snapshot() (persist func() []byte) {
 	})
 	x.hasNewCommand = false
 
+	// Apply may wait for an open snapshot, as it can with hashicorp/raft, which persists in another goroutine.
+	var sink Sink
+	writeOnce := sync.OnceValue(func() error { return write(&sink) })
+	x.unblock = func() {
+		defer func() { _ = recover() }() // the next call of writeOnce panics again
+		_ = writeOnce()
+	}
+
 	return func() []byte {
-		var sink Sink
 		x.note("persist(snapshot)")
-		x.call("persist", func() error {
-			if err := write(&sink); err != nil || !sink.isCanceled {
-				return err
-			}
-			return errors.New("it has canceled the snapshot")
-		})
+		x.call("persist", writeOnce)
 		return sink.data.Bytes()
 	}
 }
 
 func (x *fsmInstance[M, C]) restoreIntoNew(snapshot []byte) {
+	x.close()
+	if x.hasClock {
+		x.wait(waitYear)
+	}
 	x.note("New()")
 	x.open("")
 	x.restore("snapshot", snapshot)
@@ -338,6 +363,7 @@ var renderOptions = json.JoinOptions(json.Deterministic(true), json.WithMarshale
 	json.MarshalFunc(func(err error) ([]byte, error) { return marshalText(err.Error()) }),
 	json.MarshalFunc(func(b []byte) ([]byte, error) { return marshalText(string(b)) }),
 	json.MarshalFunc(marshalText),
+	json.MarshalFunc(func(t time.Time) ([]byte, error) { return t.UTC().MarshalJSON() }),
 	json.MarshalFunc(func(d time.Duration) ([]byte, error) { return json.Marshal(d.String()) }),
 )))
 

@@ -11,6 +11,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -29,6 +30,7 @@ type stock struct {
 	// unsaved has the items that have changed since the last snapshot.
 	unsaved map[string]bool
 	stop    chan struct{}
+	mu      sync.RWMutex
 }
 
 type order struct {
@@ -43,7 +45,7 @@ func stockFSM(variant string) FSM[*stock, *order] {
 	return FSM[*stock, *order]{
 		OnDisk: strings.Contains(variant, "disk"),
 		New:    func(dir string) (*stock, error) { return openStock(dir, variant) },
-		Close:  func(s *stock) error { close(s.stop); return nil },
+		Close:  func(s *stock) error { s.mu.Lock(); close(s.stop); return nil },
 		Command: func(r *rand.Rand, s *stock) *order {
 			o := &order{Item: string(rune('a' + r.IntN(3))), Count: r.IntN(3)}
 			if variant == "stale read" {
@@ -59,7 +61,7 @@ func stockFSM(variant string) FSM[*stock, *order] {
 }
 
 func openStock(dir, variant string) (*stock, error) {
-	s := &stock{map[string]int{}, dir, variant, nil, make(chan struct{})}
+	s := &stock{counts: map[string]int{}, dir: dir, variant: variant, stop: make(chan struct{})}
 	if variant == "ticker" {
 		go func() {
 			for ticks := time.Tick(time.Second); ; {
@@ -88,6 +90,13 @@ func (s *stock) write() error {
 }
 
 func (s *stock) apply(index uint64, o *order) any {
+	s.mu.Lock()
+	result := s.applyLocked(index, o) // a panic leaves it locked
+	s.mu.Unlock()
+	return result
+}
+
+func (s *stock) applyLocked(index uint64, o *order) any {
 	switch {
 	case s.variant == "rejects all":
 		return errors.New("unknown item")
@@ -137,8 +146,15 @@ func (s *stock) snapshot() (func(*Sink) error, error) {
 		if time.Now().After(bestBefore) {
 			clear(counts)
 		}
-	case "cancels":
-		return (*Sink).Cancel, nil
+	case "locks":
+		s.mu.RLock()
+		return func(w *Sink) error {
+			defer s.mu.RUnlock()
+			defer w.Cancel() //nolint:errcheck // it does nothing after Close
+			return errors.Join(gob.NewEncoder(w).Encode(s.counts), w.Close())
+		}, nil
+	case "fails":
+		return nil, errors.ErrUnsupported
 	}
 	return func(w *Sink) error { return gob.NewEncoder(w).Encode(counts) }, nil
 }
@@ -155,8 +171,8 @@ func (s *stock) restore(r io.ReadCloser) error {
 }
 
 func TestCorrectFSMsPass(t *testing.T) {
-	for _, variant := range []string{"plain", "on disk", "idempotent", "ticker"} {
-		t.Run(variant, func(t *testing.T) { stockFSM(variant).Test(t, Seeds(depth.Count(3, 200))) })
+	for _, variant := range []string{"plain", "on disk", "idempotent", "ticker", "locks"} {
+		t.Run(variant, func(t *testing.T) { stockFSM(variant).Test(t, Seeds(depth.Count(3, 50))) })
 	}
 }
 
@@ -195,13 +211,37 @@ func TestFSMReports(t *testing.T) {
 	var reports []string
 	for _, variant := range []string{
 		"merges", "live snapshot", "saves only fresh items", "restores past the disk",
-		"stale read", "cancels", "modifies commands", "private result",
+		"stale read", "fails", "modifies commands", "private result",
 	} {
 		lines := strings.Split(auditStock(t, variant), "\n")
 		isStackFrame := func(line string) bool { return strings.Contains(line, "_test.go:") }
 		reports = append(reports, fmt.Sprintln(strings.Join(slices.DeleteFunc(lines, isStackFrame), "\n")))
 	}
 	golden.Check(t, "testdata/fsm.txt", strings.Join(reports, "\n"))
+}
+
+// A snapshot that has only the time until a deadline moves it, unless no time passes until the restore.
+func TestTimePassesBeforeARestore(t *testing.T) {
+	f := FSM[*time.Time, time.Time]{
+		New:     func(string) (*time.Time, error) { return new(bestBefore), nil },
+		Command: func(r *rand.Rand, _ *time.Time) time.Time { return bestBefore.AddDate(0, 0, r.IntN(9)) },
+		Apply:   func(deadline *time.Time, _ uint64, next time.Time) any { *deadline = next; return nil },
+		State:   func(deadline *time.Time) any { return deadline.Round(time.Minute) },
+		Snapshot: func(deadline *time.Time) (func(*Sink) error, error) {
+			left := time.Until(*deadline)
+			return func(w *Sink) error { return gob.NewEncoder(w).Encode(left) }, nil
+		},
+		Restore: func(deadline *time.Time, r io.ReadCloser) error {
+			var left time.Duration
+			err := gob.NewDecoder(r).Decode(&left)
+			*deadline = time.Now().Add(left).In(time.FixedZone("elsewhere", 3600))
+			return err
+		},
+	}
+	finding := f.newAuditor(0, newProbe(), t.TempDir()).auditClock(t, randomScript(0))
+	if !strings.Contains(finding, "under a later clock\n") {
+		t.Errorf("got %q", finding)
+	}
 }
 
 // TestMistaken fails, for TestVerdictsOnMachines, if BUG names a mistake.

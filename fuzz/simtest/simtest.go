@@ -117,7 +117,8 @@ func Configure(change func(*raftsim.Config)) Option {
 func Setup(statements string) Option { return func(s *settings) { s.setup += statements + "\n" } }
 
 // notInSetup matches the statements that New would ignore or override.
-var notInSetup = regexp.MustCompile(`(?m)^\s*(members|seed|checker|run|bug|rule|at|goal|hint|offer|expect|variant)\s`)
+var notInSetup = regexp.MustCompile(
+	`(?m)^\s*(members|seed|checker|run|bug|rule|at|goal|hint|offer|expect|variant|with)\s`)
 
 // initialConfig returns the configuration that the Setup options describe.
 func (s *settings) initialConfig(t TB, members int) raftsim.Config {

@@ -172,15 +172,17 @@ func (c *fileChecker) findAmbiguity(f *findings, m model.Named, initial model.In
 			return ""
 		}
 
-		result := linearize.Violation // if the model refuses a value in this reading, such as a string for a counter
+		// The model may refuse a value in this reading, such as a string for a counter.
+		result, description := linearize.Violation, "invalid"
 		if p, err := m.Prepare(entries, model.Options{Initial: initial}); err == nil {
 			result = crosscheck.Fallback(p.Check(options), p.Porcupine, options).Result
+			description = result.Describe()
 		}
 		if result == f.verdict.Result {
 			return ""
 		}
 		return fmt.Sprintf("the history is %s if %s: use %s strict if so, and otherwise %[3]s loose",
-			result.Describe(), meaning, flag)
+			description, meaning, flag)
 	}
 
 	// Strict results only add conditions, so a violation doesn't depend on them. A pass must survive them together
