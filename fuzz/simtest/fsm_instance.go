@@ -69,7 +69,8 @@ func (f *fsmSubject[M, C]) describe(d *difference, cause *treatment) string {
 	last := len(d.script) - 1
 	calls := func(x *execution) string {
 		instance, _ := x.instance.(*fsmInstance[M, C])
-		return "\nA new instance gets these calls:\n" + indent(cmp.Or(strings.Join(instance.calls, "\n"), "New()")) + "\n"
+		lines := cmp.Or(strings.Join(instance.calls, "\n"), "New()")
+		return "\nA new instance gets these calls:\n" + indent(lines) + "\n"
 	}
 	for _, x := range []*execution{d.first, d.second} {
 		if failure := x.failureAt(last); failure != "" {
