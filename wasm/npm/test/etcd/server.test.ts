@@ -45,7 +45,8 @@ describe("a node", () => {
   });
 
   test("keeps the alarm NOSPACE until a client disarms it, as etcd does", async () => {
-    const etcd = connect((await closing(startNode())).options());
+    const node = await closing(startNode());
+    const etcd = connect({ ...node.options(), faultHandling: { host: () => noop, global: noop } });
     const alarm = { memberID: 1, alarm: "Nospace" } as const;
     await etcd.maintenance.alarm({ ...alarm, action: "Activate" });
     await expect(etcd.put("a").value("1")).rejects.toThrow("database space exceeded");
