@@ -131,7 +131,10 @@ func (a *auditor) try(list []*treatment, script []step) (finding string) {
 // explain describes d, which suspect has caused, unless an earlier treatment explains it too. Those may have
 // passed by chance, so they are repeated with the steps that matter.
 func (a *auditor) explain(d *difference, suspect *treatment, earlier []*treatment) (finding string) {
-	d = a.shorten(d)
+	d = a.shorten(d, 1)
+	if suspect == repetition {
+		d = a.shorten(d, controlRuns) // some steps have stayed because the instances agreed by chance
+	}
 	common := slices.DeleteFunc(slices.Clone(d.script), func(s step) bool { return s.isExtra })
 	for i, other := range earlier {
 		runs := controlRuns / 10
@@ -147,17 +150,21 @@ func (a *auditor) explain(d *difference, suspect *treatment, earlier []*treatmen
 	return a.describe(d, suspect)
 }
 
-// shorten removes steps from d as long as the instances differ.
-func (a *auditor) shorten(d *difference) *difference {
+// shorten removes steps from d as long as the instances differ in one of the given number of runs.
+func (a *auditor) shorten(d *difference, runs int) *difference {
 	trials := 0
 	stillDiffers := func(script []step) bool {
 		trials++
 		if trials > maxTrials {
 			return false
 		}
-		shorter := a.compare(script)
-		d = cmp.Or(shorter, d)
-		return shorter != nil
+		for range runs {
+			if shorter := a.compare(script); shorter != nil {
+				d = shorter
+				return true
+			}
+		}
+		return false
 	}
 	for before := 0; len(d.script) != before; {
 		before = len(d.script)

@@ -189,7 +189,11 @@ func (q *queue) Save() string {
 	case "Save panics":
 		_ = q.Jobs[0]
 	case "Save in map order":
-		return fmt.Sprint(slices.Collect(maps.Keys(q.Latest)))
+		state, _ := json.Marshal(struct {
+			queue
+			Clients []string // Restore ignores it, so that the order is the only bug
+		}{c, slices.Collect(maps.Keys(q.Latest))})
+		return string(state)
 	}
 	state, _ := json.Marshal(c)
 	q.saved = cmp.Or(q.saved, string(state))
