@@ -22,7 +22,8 @@ func (w *World) runAction(a action.Action, statement, parts int) {
 	}
 
 	if w.affectsNoLink(a) {
-		w.reportNoEffect(w.running, "no member is on the other side")
+		// This depends on the members that join later, so it stays out of the trace, which later steps never change.
+		w.recordSkip(w.running, withoutEffect(a, "no member is on the other side"))
 	}
 	w.discardQueuedData()
 	w.settle.restartAfter(w, a)

@@ -285,7 +285,7 @@ func (w *World) finishChange() {
 // reportIfComplete reports a change that has nothing to do when its turn comes, such as the promotion of a voter.
 func (w *World) reportIfComplete(change action.Reconfigure, o origin) {
 	if w.isChangeComplete(change) {
-		w.reportNoEffect(o, "those members had already been promoted or removed")
+		w.reportSkip(o, withoutEffect(o.action, "those members had already been promoted or removed"))
 	}
 }
 

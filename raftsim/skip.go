@@ -138,6 +138,10 @@ func (o origin) because(reason string, e *trace.Event) Skip {
 // reportSkip emits e, which says that an action hasn't taken effect, and records that for Skips.
 func (w *World) reportSkip(o origin, e trace.Event) {
 	w.emit(e)
+	w.recordSkip(o, e)
+}
+
+func (w *World) recordSkip(o origin, e trace.Event) {
 	if o.action != nil && !isIdleRepair(o.action, e.Cause) {
 		e.Time = w.now
 		w.skips = append(w.skips, o.because(e.SkipClause(), new(e)))
@@ -150,9 +154,9 @@ func (w *World) dropChange(change action.Reconfigure, cause trace.Cause, err err
 	w.reportSkip(origin{action: change, at: w.now}, e)
 }
 
-// reportNoEffect reports that an action was executed but changes nothing. The event isn't part of the run's hash.
-func (w *World) reportNoEffect(o origin, why string) {
-	w.reportSkip(o, trace.Event{Kind: trace.ActionWithoutEffect, Action: o.action, Err: errors.New(why)})
+// withoutEffect says that a was executed but changes nothing. The event isn't part of the run's hash.
+func withoutEffect(a action.Action, why string) trace.Event {
+	return trace.Event{Kind: trace.ActionWithoutEffect, Action: a, Err: errors.New(why)}
 }
 
 // isIdleRepair reports whether a was skipped only because things already are the way that it would leave them. That

@@ -79,6 +79,15 @@ func TestTextbook(t *testing.T) {
 	})
 }
 
+// Cutting off the only member matters once another joins, but that doesn't change what was said about it.
+func TestLaterMemberKeepsThePast(t *testing.T) {
+	withLab(t, func(l *lab) {
+		l.do(protocol.CmdExample, "1")
+		l.make("isolate leader", "heal", "Bob type member add new")
+		l.checkRestores()
+	})
+}
+
 // Every scenario of the guides and of the known bugs is narrated truthfully, and each bug opens at its violation.
 func TestScenarios(t *testing.T) {
 	all := examples.All()
